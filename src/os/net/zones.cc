@@ -115,7 +115,13 @@ bool Zones::is_cluster_host(std::string_view name) const {
 }
 
 void Zones::refresh(std::move_only_function<void()> done) {
-  if (timers_.now() >= refreshed_at_ + kRefreshPause) look_again();
+  if (timers_.now() >= refreshed_at_ + kRefreshPause) {
+    look_again();
+  } else if (!pending_names_.empty()) {
+    // The look-ups under way may be older than the caller's name.
+    refresh_timer_.stop();
+    refresh_timer_.start(refreshed_at_ + kRefreshPause - timers_.now(), [this] { look_again(); });
+  }
   if (pending_names_.empty() || waiters_.size() >= kWaitersMax) return done();
   if (waiters_.empty()) wait_timer_.start(kWaitMax, [this] { release_waiters(); });
   waiters_.push_back(std::move(done));
@@ -133,10 +139,22 @@ void Zones::look_again() {
 
 void Zones::look_up(const std::string& name) {
   if (name == TrustList::kRouter || Address::parse(name, 0).ok()) return;
-  if (!pending_names_.insert(name).second) return;
-  resolver_.resolve(name, 0, [this, name, alive = std::weak_ptr(alive_)](const auto& /*found*/) {
+  // The resolver merges look-ups of the same name and port, so the tag serves as the port.
+  std::uint16_t tag = 0;
+  if (pending_names_.contains(name)) {
+    if (overtaken_count_ >= kOvertakenMax) return;
+    ++overtaken_count_;
+    tag = ++last_tag_;
+  }
+  pending_names_[name] = tag;
+  resolver_.resolve(name, tag, [this, name, tag, alive = std::weak_ptr(alive_)](const auto&) {
     if (alive.expired()) return;
-    pending_names_.erase(name);
+    const auto newest = pending_names_.find(name);
+    if (newest != pending_names_.end() && newest->second == tag) {
+      pending_names_.erase(newest);
+    } else {
+      --overtaken_count_;
+    }
     rebuild();
     if (pending_names_.empty()) release_waiters();
   });

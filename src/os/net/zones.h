@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -49,6 +51,9 @@ class Zones {
   static constexpr Duration kRefreshPause = seconds(1);  // at least, between two refreshes
   static constexpr Duration kWaitMax = seconds(2);       // of a caller of refresh()
   static constexpr std::size_t kWaitersMax = 256;
+  // A name may appear while its look-up hangs, so a refresh starts another one beside that. Each
+  // holds a thread of the resolver, and this many may be under way.
+  static constexpr std::size_t kOvertakenMax = 8;
 
   // `changed` runs after the zone of some address has changed. The loop and the resolver must
   // outlive the object.
@@ -85,7 +90,10 @@ class Zones {
   std::vector<Network> own_subnets_;
   NetworkSet trusted_;
   NetworkSet private_;
-  std::set<std::string> pending_names_;  // their look-ups are under way
+  // The names that are being looked up, each with the tag of its newest look-up.
+  std::map<std::string, std::uint16_t> pending_names_;
+  std::uint16_t last_tag_ = 0;
+  std::size_t overtaken_count_ = 0;  // look-ups under way that are not the newest of their name
   std::vector<std::move_only_function<void()>> waiters_;
   TimePoint refreshed_at_ = kLongAgo;
   LoopTimers timers_;

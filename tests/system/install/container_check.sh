@@ -120,17 +120,12 @@ for transport in TCP UDP; do
   expect_equal 'the number of operations' "$(wc -l <client.out)" 18
 done
 
-# The engine reaches no name server, so a look-up from before the gateway's start can hang for 10 s.
-expect_trusted_gateway() {
-  wait_until "$deadline" there etcdctl lease list >leases.out 2>&1 || fail "$(tail -n 1 leases.out)"
-}
-
 step 'a gateway for the clients of etcd'
 recipe=$(sed -n '/^    docker run -d --name rkv-etcd/,/^$/p' "$top/docs/etcd.txt")
 expect_status 0 bash -ec "$recipe"
 etcd_reads() { [[ $(there etcdctl get "$1" --print-value-only 2>&1) == "$2" ]]; }   # key, value
 wait_until "$deadline" etcd_reads by UDP || fail "the gateway: $(docker logs rkv-etcd 2>&1)"
-expect_trusted_gateway
+expect_status 0 there etcdctl lease list
 expect_status 22 fetch --header 'Host: rebound.example' --data '{"key":"Ynk="}' \
   http://127.0.0.1:2379/v3/kv/range
 docker rm --force --volumes rkv-etcd >/dev/null
@@ -317,7 +312,7 @@ step 'the gateway of the compose file'
 expect_status 0 compose --profile etcd up -d
 wait_until "$deadline" etcd_reads greeting hello || fail "the gateway: $(compose logs etcd)"
 expect_match 'the members' "$(there etcdctl member list)" 'http://127.0.0.1:2379'
-expect_trusted_gateway
+expect_status 0 there etcdctl lease list
 expect_match 'the metrics' "$(fetch http://127.0.0.1:8379/metrics)" rkv_etcd_
 gateway_is_healthy() { [[ -n $(docker ps --quiet -f name=etcd -f health=healthy) ]]; }
 wait_until "$deadline" gateway_is_healthy || fail 'the health check of the gateway fails'

@@ -146,6 +146,21 @@ class Replica(Case):
         self.call(0, OTHER_PUBLIC, everybody, 'limit', '1GiB')
         self.assertIn('leading zero', self.refused_start('--trust', '10.0.0.010'))
 
+    def test_a_name_counts_at_once_although_an_older_look_up_hangs(self):
+        silent_server = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        silent_server.bind((LOCAL, 53))
+        silent_server.settimeout(DEADLINE_S)
+        with open(f'{tls.TOP}/resolv.conf', 'w', encoding='ascii') as file:
+            print(f'nameserver {LOCAL}', 'options timeout:30', sep='\n', file=file)
+        subprocess.run(['mount', '--bind', file.name, '/etc/resolv.conf'], check=True)
+        self.addCleanup(subprocess.run, ['umount', '--lazy', '/etc/resolv.conf'], check=True)
+        replica = self.open_replica('--trust', 'late.test')
+        while b'late' not in silent_server.recv(512):
+            pass
+        name_hosts(f'{PRIVATE[0]} late.test')
+        self.call(0, PRIVATE[0], replica, 'limit', '1GiB')
+        self.call(DENIED, PRIVATE[1], replica, 'limit', '2GiB')
+
     def test_the_host_of_a_member_is_trusted_until_it_leaves(self):
         replica = self.open_replica('--peer-listen', f'{OWN}:{(peer_port := free_port())}')
         self.call(0, LOCAL, replica, 'member', 'move', '1', f'{OWN}:{replica.port}:{peer_port}')
