@@ -250,6 +250,11 @@ Result<std::unique_ptr<CallRecorder>> CallRecorder::open(const std::string& path
     return Status::internal(fmt::format("{}: the history cannot be opened: {}", path,
                                         std::generic_category().message(errno)));
   }
+  // Only the owner can change the mode. Another user's file was shared on purpose, and stays so.
+  struct stat file{};
+  if (fstat(descriptor, &file) == 0 && S_ISREG(file.st_mode)) {
+    fchmod(descriptor, file.st_mode & S_IRWXU);
+  }
   return std::unique_ptr<CallRecorder>(new CallRecorder(std::make_unique<State>(descriptor, path)));
 }
 

@@ -29,7 +29,8 @@ class CallRecorder {
     bool has_slots = false;     // the positions are slots: replication paxos
   };
 
-  // Appends to the file, and creates it if necessary. kInternal if it cannot be opened.
+  // Appends to the file, and creates it if necessary. The file holds values, so it is closed to
+  // other users, also if it exists. kInternal if it cannot be opened.
   static Result<std::unique_ptr<CallRecorder>> open(const std::string& path);
   ~CallRecorder();
   CallRecorder(const CallRecorder&) = delete;

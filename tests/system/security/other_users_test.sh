@@ -27,10 +27,18 @@ chmod -R go+rX replicas/1/data
 start_replicas 1
 expect_equal 'the open files' "$(open_files replicas/1/data)" ''
 
-step 'a recording'
+step 'a new recording, and one that an older release has left open'
 mkdir recordings
 expect_status 0 rkv_at 1 --history recordings/calls get password
 expect_private secret recordings
+chmod go+r recordings/calls
+expect_status 0 rkv_at 1 --history recordings/calls get password
+expect_private secret recordings
+
+step 'a recording that is no regular file keeps its mode'
+mkfifo -m 644 pipe
+expect_status 0 rkv_at 1 --history pipe get password 3<>pipe
+expect_equal 'the mode of the pipe' "$(stat -c %a pipe)" 644
 
 step 'a put that waits'
 pause_replica 1
