@@ -209,10 +209,12 @@ claims() {
   kubectl get pvc --selector app.kubernetes.io/name=rkv --output name | xargs -n 1 basename | xargs
 }
 
+# Both ids are read first, as on the page: the Service leads to a removed pod until its probe fails.
 shrink_to_three() {
-  local ordinal
+  local ids id
   follow 'rkv member list'
-  for ordinal in 4 3; do follow 'rkv member remove' "s/ID/$(id_of $ordinal)/"; done
+  ids=$(id_of 4 && id_of 3) || fail 'rkv-4 or rkv-3 is no member'
+  for id in $ids; do follow 'rkv member remove' "s/ID/$id/"; done
   apply_site 3 2
   wait_for_members 3
   expect_equal 'the claims' "$(claims)" "$(echo data-rkv-{0..4})"
