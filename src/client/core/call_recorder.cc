@@ -250,7 +250,7 @@ Result<std::unique_ptr<CallRecorder>> CallRecorder::open(const std::string& path
     return Status::internal(fmt::format("{}: the history cannot be opened: {}", path,
                                         std::generic_category().message(errno)));
   }
-  // Only the owner can change the mode. Another user's file was shared on purpose, and stays so.
+  // fchmod() fails unless the caller is the owner or root. Such a file was shared on purpose.
   struct stat file{};
   if (fstat(descriptor, &file) == 0 && S_ISREG(file.st_mode)) {
     fchmod(descriptor, file.st_mode & S_IRWXU);
