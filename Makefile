@@ -3,7 +3,8 @@
 #   make check            the include rules and all tests; warnings are errors.
 #                         TESTS="unit cluster_test" runs only these; PASSED=FILE notes the passes
 #                         there, and leaves out those of earlier runs
-#   make check-quick      the set of sh scripts/check.sh; make check-long runs the others
+#   make check-quick      the set of sh scripts/check.sh; make check-long runs the others.
+#                         With LINT=1, the lint runs among the tests
 #   make lint             the format, scripts, and clang-tidy on all units (tests/lint.py).
 #                         ONLY="src/rkv src/rpc" looks only at these paths
 #   make analyze          each source alone: all warnings, and clang's analyzer; also ONLY=
@@ -19,6 +20,7 @@
 #   UNITY=0                                compiles each source alone, not in units (units.sh in
 #                                          scripts/make): slow at first, quicker after an edit
 #   WERROR=1                               warnings are errors, as in make check
+#   CCACHE=                                does not use ccache, though it is installed
 #   V=1                                    shows the commands
 #   FAILPOINTS=1                           also build/failpoints/rkvd, in which RKVD_FAILPOINTS has
 #                                          something go wrong at named places; RKVD_FAILPOINTS=list
@@ -78,8 +80,15 @@ WARN += $(if $(SAN),$(call gcc_only,-Wno-maybe-uninitialized))
 INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem $(TIRPC_INCLUDE)
 # A unit with several sources includes them: none is the main file, and their names are neighbours.
 WARN += $(if $(IN_UNITS),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
-COMPILE_CXX = $(CXX) $(TOOLCHAIN) -std=c++23 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) -pthread \
-              $(CPPFLAGS) $(CXXFLAGS)
+# With ccache, all checkouts share their objects. So an object must not name its checkout, nor a
+# precompiled header the times of its files. ccache takes such a header only with this sloppiness;
+# no source uses __DATE__ or __TIME__, and the files that are new are those that make has written.
+CCACHE := $(shell command -v ccache)
+export CCACHE_DEPEND := 1
+export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
+SHAREABLE := $(if $(CCACHE),-fdebug-prefix-map="$$PWD"=. $(if $(IS_CLANG),-Xclang -fno-pch-timestamp))
+COMPILE_CXX = $(CCACHE) $(CXX) $(TOOLCHAIN) -std=c++23 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) \
+              -pthread $(SHAREABLE) $(CPPFLAGS) $(CXXFLAGS)
 # What rpcgen makes is C, and is compiled as it comes; it warns of unused things.
 COMPILE_C = $(CC) -std=gnu23 -Wall -Wextra $(AS_ERRORS) -Wno-unused-variable -Wno-unused-parameter \
             -Wno-cast-function-type $(INCLUDE) $(SANITIZE) -fPIC -pthread $(CPPFLAGS) $(CFLAGS)
@@ -191,7 +200,7 @@ $(GEN)/etcd.pb.h $(GEN)/etcd.pb.cc &: src/etcd/proto/etcd.proto | $(BUILD)/packa
 # What protoc makes is compiled as it comes.
 $(GEN)/etcd.pb.o: $(GEN)/etcd.pb.cc $(BUILD)/src.h
 	$(call SAY,C++)
-	$(COMPILE_CXX) -w -c -o $@ $<
+	$(COMPILE_CXX) -w -MD -MP -c -o $@ $<
 
 # Its commands and options are those of the program.
 $(BUILD)/rkv.1: docs/rkv.1.in $(BUILD)/rkv
@@ -342,11 +351,13 @@ TIMEOUT_FACTOR ?= $(if $(SAN),4,1)
 # Only the command line may narrow make check, and not the environment.
 TESTS :=
 PASSED :=
+LINT :=
 check check-long $(if $(TESTS),check-quick): $(RELEASED_PROGRAMS) $(CHECK_PROGRAMS)
 check check-long check-quick: all etcd $(QUICK_PROGRAMS)
-	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) RELEASED=$(RELEASED) \
+	BUILD=$(BUILD) TIMEOUT_FACTOR=$(TIMEOUT_FACTOR) \
 	  python3 tests/run.py $(PASSED:%=--passed %) \
-	  $(or $(TESTS),$(patsubst check-%,--set %,$(filter check-%,$@)))
+	  $(or $(TESTS),$(if $(filter check,$@),--set quick --set long,--set $(@:check-%=%)) \
+	  $(if $(LINT),--set lint))
 
 lint analyze: $(TEST_HEADERS)
 	CXX='$(CXX)' CLANG_FORMAT='$(CLANG_FORMAT)' CLANG_TIDY='$(CLANG_TIDY)' \

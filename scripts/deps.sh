@@ -20,9 +20,10 @@ build_packages='g++ gcc cpp make libc6-dev libtirpc-dev rpcsvc-proto libboost-pr
   libsimdjson-dev libssl-dev'
 etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler pkg-config'
 # Tests run servers of their own, such as Redis and sshd, where nothing else sees them.
-quick_packages='libcppunit-dev python3 iproute2 procps openssl rpcbind redis-server etcd-client'
+quick_packages='libcppunit-dev python3 iproute2 procps openssl rpcbind redis-server etcd-client
+  tini'
 check_packages="$quick_packages strace tshark openssh-client openssh-server patch e2fsprogs mount
-  zsh fish etcd-server gnutls-bin stunnel4 curl python3-etcd3"
+  zsh fish etcd-server gnutls-bin stunnel4 curl python3-etcd3 ccache"
 lint_packages='clang-format-22 clang-tidy-22 git python3 shellcheck flake8 mypy'
 # llvm has the symbolizer, which names the functions in a sanitizer's report.
 fuzz_packages='clang-22 libclang-rt-22-dev llvm-22'

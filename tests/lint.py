@@ -5,8 +5,8 @@ clang-tidy reads the sources in whole units (scripts/make/units.sh). Some faults
 --alone looks for those, and takes much longer: it compiles each source alone with all warnings as
 errors, and runs the static analyzer and the checks that see only a main file.
 
-Each pass is an empty file in ${XDG_CACHE_HOME:-~/.cache}/rkv-lint. Its name is the hash of the
-sources, their headers in this project, the rules, and the versions and flags of the tools.
+Each pass is an empty file in ${XDG_CACHE_HOME:-~/.cache}/rkv/lint. Its name is the hash of the
+checked file, what that includes from this project, the rules, and the tool's version and flags.
 
 CXX, CLANG_TIDY, CLANG_FORMAT, SHELLCHECK, FLAKE8 and MYPY in the environment name other programs.
 """
@@ -24,7 +24,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-CACHE = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'rkv-lint').absolute()
+CACHE = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'rkv/lint').absolute()
 OLDER_SCRIPTS = 'tests/lint_older_scripts.txt'
 UNITS = 'build/lint'
 FILES_PER_FORMAT_CALL = 50
@@ -38,6 +38,8 @@ UNIT_CHECKS = '--checks=-clang-analyzer-*,-misc-unused-alias-decls,-bugprone-sus
 ALONE_CHECKS = ('--checks=-bugprone-*,bugprone-suspicious-include,-performance-*,-modernize-*,'
                 '-readability-*,readability-duplicate-include')
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*[<"]([^>"]+)[>"]', re.MULTILINE)
+FILE_NAME = re.compile(r'[\w-]+(?:\.sh|\.py)?')
+SCRIPT_RULES = {'.shellcheckrc', '.flake8', '.mypy.ini'}
 # Headers that are made, and of what.
 GENERATED = {'kv.h': 'kv.x', 'kv_types.inc': 'kv.x', 'ledger.h': 'tests/unit/rpc/ledger.x',
              'etcd.pb.h': 'src/etcd/proto/etcd.proto'}
@@ -100,12 +102,18 @@ def included_by(path):
     return set(map(find, INCLUDE.findall(first_read(path)[1]))) - {None}
 
 
+def reached_from(paths, neighbours):
+    """These paths, their neighbours, the neighbours of those, and so on."""
+    seen = new = paths
+    while new := set().union(*map(neighbours, new)) - seen:
+        seen = seen | new
+    return seen
+
+
 @functools.cache
 def inputs(source):
     """A source, every header of the project that is read with it, and its rules."""
-    seen = new = {source, SUITE_HEADER} if SUITES.match(source) else {source}
-    while new := set().union(*map(included_by, new)) - seen:
-        seen = seen | new
+    seen = reached_from({source, SUITE_HEADER} if SUITES.match(source) else {source}, included_by)
     rules = (str(folder / '.clang-tidy') for folder in Path(source).parents)
     return seen | set(filter(os.path.isfile, rules))
 
@@ -124,9 +132,34 @@ def write_units(sources):
     return sorted(texts, key=lambda path: -len(texts[path])) + sorted({*sources} - {*unit_of})
 
 
-def version_of(tool):
+@functools.cache
+def version_of(*tool):
     """The first number of --version. The rest may tell of the machine."""
     return re.findall(r'\d+(?:\.\d+)+', run(*tool, '--version')[1])[:1]
+
+
+class Pass:
+    """The note in the cache that a file has passed these tools, with these inputs as first read."""
+
+    def __init__(self, path, tools, input_paths):
+        self.path, self.inputs = path, sorted(input_paths)
+        texts = [(each, first_read(each)[1]) for each in self.inputs]
+        self.file = CACHE / hashlib.sha256(repr((tools, path, texts)).encode()).hexdigest()
+
+    def is_due(self):
+        """Whether the note is missing."""
+        return not os.path.exists(self.file)
+
+    def note(self):
+        """Writes the note, unless an input has changed since it was read."""
+        try:
+            if all(os.stat(path).st_mtime_ns == first_read(path)[0] for path in self.inputs):
+                CACHE.mkdir(parents=True, exist_ok=True)
+                self.file.touch()
+            else:
+                say(f'{self.path} or a file in it was edited meanwhile; its pass is not cached')
+        except OSError as error:
+            say(f'the pass of {self.path} is not cached: {error}')
 
 
 class SourceChecker:
@@ -143,27 +176,16 @@ class SourceChecker:
                              (tidy, ['--quiet', ALONE_CHECKS, *ANALYZER, '--', *tidy_flags])]
         else:
             self.commands = [(tidy, ['--quiet', UNIT_CHECKS, '--', *tidy_flags])]
-        self.tools = [version_of(compiler), version_of(tidy), self.commands]
+        self.tools = [version_of(*compiler), version_of(*tidy), self.commands]
 
-    def pass_file(self, source):
-        """The file that exists if the source has passed as it was first read."""
-        texts = [(path, first_read(path)[1]) for path in sorted(inputs(source))]
-        return CACHE / hashlib.sha256(repr((self.tools, source, texts)).encode()).hexdigest()
-
-    def check(self, source):
-        """Whether a source passes."""
+    def check(self, due):
+        """Whether the source of a Pass passes."""
+        source = due.path
         prelude = ['-include', SUITE_HEADER] if SUITES.match(source) else []
         if not all(passes(*before, source, *after, *prelude) for before, after in self.commands):
             say(f'FAILED {source}')
             return False
-        try:
-            if all(os.stat(path).st_mtime_ns == first_read(path)[0] for path in inputs(source)):
-                CACHE.mkdir(parents=True, exist_ok=True)
-                self.pass_file(source).touch()
-            else:
-                say(f'{source} or a file in it was edited meanwhile; its pass is not cached')
-        except OSError as error:
-            say(f'the pass of {source} is not cached: {error}')
+        due.note()
         return True
 
 
@@ -171,7 +193,7 @@ def check_sources(pool, sources, arguments):
     """Whether these sources pass."""
     checker = SourceChecker(arguments)
     units = sources if arguments.alone else write_units(sources)
-    due = [path for path in units if not os.path.exists(checker.pass_file(path))]
+    due = list(filter(Pass.is_due, (Pass(path, checker.tools, inputs(path)) for path in units)))
     say(f'{len(sources)} sources in {len(units)} units; {len(units) - len(due)} have passed before')
     failed = list(pool.map(checker.check, due)).count(False)
     say(f'{len(due)} units checked, {failed} failed')
@@ -180,33 +202,64 @@ def check_sources(pool, sources, arguments):
 
 def check_format(pool, files):
     """Whether all C++ files are formatted."""
-    files = [path for path in files if path.endswith(('.h', '.cc'))]
-    command = [*program('CLANG_FORMAT', 'clang-format-22'), '--dry-run', '--Werror']
-    if all(list(pool.map(lambda at: passes(*command, *files[at:at + FILES_PER_FORMAT_CALL]),
-                         range(0, len(files), FILES_PER_FORMAT_CALL)))):
+    tool = program('CLANG_FORMAT', 'clang-format-22')
+    due = list(filter(Pass.is_due, (Pass(path, [tool, version_of(*tool)], {path, '.clang-format'})
+                                    for path in files if path.endswith(('.h', '.cc')))))
+
+    def check(at):
+        batch = due[at:at + FILES_PER_FORMAT_CALL]
+        if not passes(*tool, '--dry-run', '--Werror', *(each.path for each in batch)):
+            return False
+        for each in batch:
+            each.note()
+        return True
+
+    if all(list(pool.map(check, range(0, len(due), FILES_PER_FORMAT_CALL)))):
         return True
     say('FAILED the format; "make format" mends it')
     return False
 
 
-def script_checks(path):
-    """The commands that check a file: none unless it is a script."""
+def script_tools(path):
+    """The tools that check a file: none unless it is a script."""
     with open(path, 'rb') as file:
         first_line = file.readline(200)
     if path.endswith('.sh') or re.match(rb'#!.*\b(ba|da)?sh\b', first_line):
-        return [[*program('SHELLCHECK', 'shellcheck'), path]]
+        return [program('SHELLCHECK', 'shellcheck')]
     if not path.endswith('.py') and not re.match(rb'#!.*\bpython', first_line):
         return []
-    types = [] if path.startswith('tests/') else [[*program('MYPY', 'mypy'), path]]
-    return [[*program('FLAKE8', 'flake8'), path], *types]
+    types = [] if path.startswith('tests/') else [program('MYPY', 'mypy')]
+    return [program('FLAKE8', 'flake8'), *types]
 
 
-def check_scripts(pool, files):
+def script_inputs(path, scripts):
+    """A script, the rules, and all that it may source or import: the scripts that it names."""
+    def named_by(script):
+        words = {word.removesuffix('.py') for word in FILE_NAME.findall(first_read(script)[1])}
+        return {each for each in scripts if os.path.basename(each).removesuffix('.py') in words}
+
+    return reached_from({path}, named_by) | SCRIPT_RULES
+
+
+def check_scripts(pool, files, all_files):
     """Whether the scripts pass, but for those that are older than their checks."""
     older = Path(OLDER_SCRIPTS).read_text('utf-8').splitlines()
-    scripts = [checks for path in files if path not in older and (checks := script_checks(path))]
-    failed = sum(pool.map(lambda checks: not all([passes(*each) for each in checks]), scripts))
-    say(f'{len(scripts)} scripts checked, {failed} failed')
+    # flake8 reads no other file, so the modules of tests are no input.
+    sourced = [path for path in all_files
+               if path.endswith('.sh') or path.endswith('.py') and not path.startswith('tests/')]
+    scripts = {path: tools for path in files if path not in older and (tools := script_tools(path))}
+    due = list(filter(Pass.is_due, (
+        Pass(path, [(tool, version_of(*tool)) for tool in tools], script_inputs(path, sourced))
+        for path, tools in scripts.items())))
+
+    def check(script):
+        if not all([passes(*tool, script.path) for tool in scripts[script.path]]):
+            return False
+        script.note()
+        return True
+
+    failed = list(pool.map(check, due)).count(False)
+    say(f'{len(due)} scripts checked, {failed} failed; {len(scripts) - len(due)} have passed before')
     return not failed
 
 
@@ -223,11 +276,11 @@ def main():
         parser.add_argument(name, type=shlex.split, default=[], metavar='WORDS', help=meaning)
     arguments = parser.parse_args()
     os.chdir(Path(__file__).absolute().parent.parent)
-    files = working_files()
+    all_files = working_files()
     for prefix in arguments.only:
-        if not any(path.startswith(prefix) for path in files):
+        if not any(path.startswith(prefix) for path in all_files):
             sys.exit(f'lint: no path begins with {prefix}')
-    files = [path for path in files if path.startswith(tuple(arguments.only) or '')]
+    files = [path for path in all_files if path.startswith(tuple(arguments.only) or '')]
     sources = [path for path in files if path.endswith('.cc')]
     # This reads the inputs now, so that a later edit of kv.x is not taken for what rpcgen has read.
     for path in sources:
@@ -235,7 +288,8 @@ def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with concurrent.futures.ThreadPoolExecutor(arguments.jobs) as pool:
         # The quick checks come first.
-        results = {'the format': check_format(pool, files), 'scripts': check_scripts(pool, files),
+        results = {'the format': check_format(pool, files),
+                   'scripts': check_scripts(pool, files, all_files),
                    'sources': check_sources(pool, sources, arguments)}
     if failed := [name for name, has_passed in results.items() if not has_passed]:
         say(f'FAILED: {", ".join(failed)}')

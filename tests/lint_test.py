@@ -128,6 +128,19 @@ class LintTest(unittest.TestCase):
             self.write(path, '#!/bin/sh\nrm $1\n')
             self.lint(status, expected, f'--only={path}')
 
+    def test_the_pass_of_a_script_holds_only_while_what_it_sources_is_the_same(self):
+        self.write('user.sh', '#!/bin/sh\n. ./older.sh\necho "$name"\n')
+        self.write('older.sh', 'name=one\n')
+        self.lint(0, '1 scripts checked', '--only=user.sh')
+        self.lint(0, '0 scripts checked', '--only=user.sh')
+        self.write('older.sh', 'other=one\n')
+        self.lint(1, 'SC2154', '--only=user.sh')
+
+    def test_the_pass_of_a_format_holds_only_for_the_same_rules(self):
+        self.lint(0, '1 units checked', **QUICK)
+        self.write('.clang-format', 'IndentWidth: 8\n')
+        self.lint(1, 'make format', **QUICK)
+
     def test_python_passes_flake8_and_outside_of_tests_has_types(self):
         self.write('tests/unused.py', 'import os\n')
         self.lint(1, 'F401', '--only=tests/unused.py')

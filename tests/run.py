@@ -3,12 +3,14 @@
 
     run.py [-j JOBS] [NAME...]      all, or those of these names: unit, include_rules, cluster_test
     run.py --set quick|long         one of the two sets. Each test is in one
+    run.py --set long --set lint    also `make lint`, as one more job among the tests
 
 Ends with an excerpt of each failure, then "N passed, N failed", and ", N skipped" if a test was.
-The programs to test are in $BUILD (build). JOBS tests run at once, those that may take longest
-first. Each has an empty directory of its own, which is removed when it passes, and a network of
-its own, so that no two can take the same port. Without root that needs user namespaces; else tests
-run one at a time. No process of a test may be left behind.
+The programs to test are in $BUILD (build). JOBS tests run at once, the longest first, by the times
+in ${XDG_CACHE_HOME:-~/.cache}/rkv. The line of a test has its elapsed time, and the CPU time of all
+its processes. Each test has an empty directory of its own, which is removed when it passes, and a
+network of its own, so that no two can take the same port. Without root that needs user namespaces;
+else tests run one at a time. No process of a test may be left behind.
 
 The first lines of a test say what it is about:
 
@@ -43,6 +45,7 @@ import concurrent.futures
 import glob
 import os
 import re
+import select
 import shutil
 import signal
 import subprocess
@@ -51,21 +54,28 @@ import tempfile
 import threading
 import time
 
+sys.dont_write_bytecode = True
+from run_records import Passes, Times
+
 TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 IS_ROOT = os.geteuid() == 0
 UNIT_TIMEOUT = 600
+LINT_TIMEOUT = 1800
 DEFAULT_TIMEOUT = 120
 GRACE = 15  # seconds between SIGTERM and SIGKILL
 MEMORY = '/dev/shm'
 MEMORY_FREE_MIN = 8 << 30  # bytes
 COUNTS = re.compile(r'(\d+) passed, (\d+) failed')
-# The first line of a failure: of lib.sh, of Python, of CppUnit, of a sanitizer, of this program.
-FAILURE = re.compile(r'FAIL|^ERROR: |^Traceback|sanitizer of|did not end within|^left behind')
+# The first line of a failure: of lib.sh, Python, CppUnit, the lint, a sanitizer, or this program.
+FAILURE = re.compile(r'FAIL|^ERROR: |^Traceback|:\d+: error: |sanitizer of|did not end within|'
+                     r'^left behind')
 HELPER = re.compile(r'\S*llvm-symbolizer|strace -D ')
 SKIPPED_STEP = 'SKIPPED: '
 SKIPPED_STATUS = 77
 EXCERPT_LINES = 16
 EXCERPT_COLUMNS = 300
+# Adopts the daemons of a test, so that their CPU time counts too.
+REAPER = ['tini', '-s', '--'] if shutil.which('tini') else []
 
 
 def runs(*command):
@@ -128,7 +138,7 @@ class Test:
 
     def __init__(self, name, command, timeout=DEFAULT_TIMEOUT, needs=(), traits=()):
         self.name = name
-        self.set = 'quick' if 'quick' in traits else 'long'
+        self.set = next((name for name in ('quick', 'lint') if name in traits), 'long')
         self.is_alone = 'alone' in traits
         self.only_computes = 'only computes' in traits
         self.timeout = timeout * int(os.environ['TIMEOUT_FACTOR'])
@@ -176,7 +186,7 @@ def read_tests(path):
 
 
 def all_tests(unit_parts):
-    """Every test, those that may take longest first."""
+    """Every test, and the lint."""
     tests = [test for path in glob.glob(f'{TOP}/tests/system/*/*_test.sh')
              for test in read_tests(path)]
     for part in range(1, unit_parts + 1):
@@ -185,9 +195,10 @@ def all_tests(unit_parts):
                            f'{part}/{unit_parts}'],
                           UNIT_TIMEOUT, traits={'quick', 'on disk'}))
     for name, its_set in (('include_rules', 'quick'), ('include_rules_test', 'quick'),
-                          ('lint_test', 'long')):
+                          ('lint_test', 'long'), ('run_test', 'quick')):
         tests.append(Test(name, ['python3', '-B', f'{TOP}/tests/{name}.py'], 180, traits={its_set}))
-    return sorted(tests, key=lambda test: (-test.timeout, test.name))
+    lint = ['env', '-u', 'MAKEFLAGS', '-u', 'MAKELEVEL', 'make', '-s', '-C', TOP, 'lint']
+    return [*tests, Test('lint', lint, LINT_TIMEOUT, traits={'lint', 'only computes'})]
 
 
 def choose(tests, names):
@@ -248,28 +259,13 @@ def excerpt(lines):
     return [line.rstrip()[:EXCERPT_COLUMNS] for line in lines[first:first + EXCERPT_LINES]]
 
 
-class Passes:
-    """The file of --passed, if there is one. A line has a test's name, a tab, and its counts."""
-
-    def __init__(self, path):
-        self.path = path
-        self.earlier = {}
-        if path and os.path.exists(path):
-            with open(path, encoding='utf-8') as file:
-                self.earlier = dict(line.rstrip('\n').split('\t') for line in file if '\t' in line)
-
-    def note(self, test, counts):
-        """Adds a line."""
-        if self.path:
-            with open(self.path, 'a', encoding='utf-8') as file:
-                file.write(f'{test.name}\t{counts[0] if counts else ""}\n')
-
-
 class Runner:
     """Runs each test in a temporary directory, on disk or in memory."""
 
-    def __init__(self, passes):
+    def __init__(self, passes, times):
         self.passes = passes
+        self.times = times
+        self.cpu_seconds = 0
         self.disk, self.memory = (os.path.realpath(tempfile.mkdtemp(prefix='rkv-tests.', dir=place))
                                   for place in (None, memory_folder()))
         self.lock = threading.Lock()
@@ -294,28 +290,29 @@ class Runner:
         return environment
 
     def wait(self, process, test):
-        """Its exit status, and a line if it took too long."""
-        try:
-            return process.wait(None if test.only_computes else test.timeout), []
-        except subprocess.TimeoutExpired:
-            process.terminate()
-        try:
-            process.wait(GRACE)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            process.wait()
-        return 1, [f'{test.name} did not end within {test.timeout} s\n']
+        """Its exit status, its CPU time in seconds, and a line if it took too long."""
+        complaints = []
+        ended = os.pidfd_open(process.pid)
+        if not select.select([ended], [], [], None if test.only_computes else test.timeout)[0]:
+            complaints = [f'{test.name} did not end within {test.timeout} s\n']
+            os.kill(process.pid, signal.SIGTERM)
+            if not select.select([ended], [], [], GRACE)[0]:
+                os.kill(process.pid, signal.SIGKILL)
+        os.close(ended)
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = 1 if complaints else os.waitstatus_to_exitcode(status)
+        return process.returncode, usage.ru_utime + usage.ru_stime, complaints
 
     def execute(self, test):
-        """Runs a test: its result, what it has said, and its counts if it ends so."""
+        """Runs a test: its result, what it has said, its counts if it ends so, and its CPU time."""
         directory = self.directory(test)
         os.mkdir(directory)
-        command = self.network + test.command
+        command = REAPER + self.network + test.command
         with open(f'{directory}.out', 'w+', encoding='utf-8', errors='replace') as output:
             with subprocess.Popen(command, cwd=directory, env=self.environment(test), stdout=output,
                                   stdin=subprocess.DEVNULL, stderr=output) as process:
                 self.running.add(process)
-                status, complaints = self.wait(process, test)
+                status, cpu_seconds, complaints = self.wait(process, test)
                 self.running.discard(process)
             output.seek(0)
             lines = output.readlines()
@@ -327,7 +324,8 @@ class Runner:
                 reports += [f'the sanitizer of process {report.split(".")[-1]} reports:\n', *file]
         counts = COUNTS.fullmatch(lines[-1].strip()) if lines else None
         results = {} if left or reports else {0: 'ok', SKIPPED_STATUS: 'skipped'}
-        return results.get(status, 'FAILED'), lines + complaints + left + reports, counts
+        lines += complaints + left + reports
+        return results.get(status, 'FAILED'), lines, counts, cpu_seconds
 
     def run(self, test):
         """Runs a test and prints how it ended."""
@@ -342,13 +340,18 @@ class Runner:
             need, is_failure = missing
             self.report(test, 'FAILED' if is_failure else 'skipped', f'needs {need}', [])
             return
-        result, lines, counts = self.execute(test)
+        result, lines, counts, cpu_seconds = self.execute(test)
+        seconds = time.monotonic() - began
+        with self.lock:
+            self.cpu_seconds += cpu_seconds
         skipped_steps = [line for line in lines if line.startswith(SKIPPED_STEP)]
         for line in skipped_steps:
             self.report(test, 'skipped', line.removeprefix(SKIPPED_STEP).strip(), [])
         if result == 'ok' and not skipped_steps and not self.is_interrupted:
             self.passes.note(test, counts)
-        more = f'{time.monotonic() - began:.0f} s' + (f', {counts[0]}' if counts else '')
+            # A test that only computes waits for the others, so its elapsed time says little.
+            self.times.note(test, cpu_seconds if test.only_computes else seconds)
+        more = f'{seconds:.0f} s, CPU {cpu_seconds:.1f} s' + (f', {counts[0]}' if counts else '')
         directory = self.directory(test)
         if result != 'FAILED':
             shutil.rmtree(directory)
@@ -427,13 +430,15 @@ def main():
                         help='tests at once. The default is 2 * cores + 1, and cores + 1 with a '
                         'TIMEOUT_FACTOR')
     parser.add_argument('--passed', metavar='FILE', help='goes on where an earlier run has ended')
-    parser.add_argument('--set', choices=('quick', 'long'), help='only the tests of this set')
+    parser.add_argument('--set', choices=('quick', 'long', 'lint'), action='append',
+                        help='only the jobs of these sets; the default is quick and long')
     parser.add_argument('names', nargs='*')
     arguments = parser.parse_args()
     prepare_environment()
-    tests = [test for test in choose(all_tests(2 * cores), arguments.names)
-             if arguments.set in (None, test.set)]
-    runner = Runner(Passes(arguments.passed))
+    tests = [test for test in all_tests(2 * cores)
+             if test.set in (arguments.set or ('quick', 'long'))]
+    runner = Runner(Passes(arguments.passed), Times())
+    tests = runner.times.longest_first(choose(tests, arguments.names))
     # Slow programs on a crowded machine miss the timeouts of their elections.
     jobs = arguments.jobs or (2 if os.environ['TIMEOUT_FACTOR'] == '1' else 1) * cores + 1
     if not runner.network:
@@ -446,15 +451,18 @@ def main():
 
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, interrupted)
+    began = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool, \
-            concurrent.futures.ThreadPoolExecutor(1) as computing:
+            concurrent.futures.ThreadPoolExecutor(cores) as computing:
         for future in [(computing if test.only_computes and jobs > 1 else pool).submit(
                 runner.run, test) for test in tests if not test.is_alone]:
             future.result()
         for test in tests:
             if test.is_alone:
                 pool.submit(runner.run, test).result()
-    if arguments.set == 'quick':
+    runner.times.save()
+    print(f'{time.monotonic() - began:.0f} s, CPU {runner.cpu_seconds:.0f} s, on {cores} cores')
+    if arguments.set == ['quick']:
         print('That was the quick set. The other tests take much longer: sh scripts/check.sh long')
     print(runner.summary())
     return 1 if runner.failed else 0

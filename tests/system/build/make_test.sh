@@ -8,7 +8,7 @@
 
 run_make() {
   env -u MAKEFLAGS -u MAKELEVEL -u WERROR make --no-print-directory -C "$repository" \
-    BUILD="$test_directory/build" SAN= UNITY=0 "$@"
+    BUILD="$test_directory/build" SAN= UNITY=0 CCACHE= "$@"
 }
 
 # The compiler's options in the command that makes this file, among the commands in $output.
