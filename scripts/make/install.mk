@@ -18,8 +18,8 @@ ZSH_FOLDER = $(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
 
 VERSION := $(shell sed -n 's/.*kSoftwareVersion = "\(.*\)".*/\1/p' src/base/version.h)
 # Changes when programs have to be built anew.
-SONAME := librkv.so.0
-SHARED_LIBRARY := $(BUILD)/lib/librkv.so.$(VERSION)
+SONAME := librkv.so.1
+SHARED_LIBRARY := $(BUILD)/lib/$(SONAME)
 STATIC_LIBRARY := $(BUILD)/lib/librkv.a
 LIBRKV_OBJECTS := $(call objects,$(wildcard src/librkv/*.cc))
 LIBRKV_SOURCES := $(call sources_in,$(addprefix src/,base os/net rpc model client librkv))
@@ -105,7 +105,7 @@ INSTALLED = \
     644:$(STAGE)/librkvConfig.cmake:$(CMAKE_PACKAGE)/librkvConfig.cmake \
     644:$(STAGE)/librkvConfigVersion.cmake:$(CMAKE_PACKAGE)/librkvConfigVersion.cmake \
     644:$(STATIC_LIBRARY):$(LIBDIR)/librkv.a \
-    644:$(SHARED_LIBRARY):$(LIBDIR)/librkv.so.$(VERSION) \
+    644:$(SHARED_LIBRARY):$(LIBDIR)/$(SONAME) \
     $(foreach file,readme.txt LICENSE replicas.conf docs/rpc.sample $(RULES) \
         $(wildcard docs/*.txt docs/*.png docs/*.svg docs/examples/*.*),\
       644:$(file):$(DOC)/$(file))
@@ -117,7 +117,7 @@ INSTALLED_ETCD = \
 WITH_ETCD := $(or $(filter etcd,$(MAKECMDGOALS)),\
                   $(and $(wildcard $(BUILD)/rkv-etcd),$(wildcard $(BUILD)/rkv-etcd.8)))
 all: $(if $(and $(WITH_ETCD),$(filter install,$(MAKECMDGOALS))),etcd)
-LIBRARY_LINKS = $(LIBDIR)/$(SONAME) $(LIBDIR)/librkv.so
+LIBRARY_LINK = $(LIBDIR)/librkv.so
 
 # The linker remembers the libraries of its own folders.
 REFRESH_LINKER = $(if $(DESTDIR)$(filter-out /usr /usr/local,$(PREFIX)),,ldconfig || true)
@@ -126,7 +126,7 @@ install: stage
 	for each in $(INSTALLED) $(if $(WITH_ETCD),$(INSTALLED_ETCD)); do \
 	  IFS=:; set -- $$each; install -D -m $$1 $$2 "$(DESTDIR)$$3" || exit; \
 	done
-	for link in $(LIBRARY_LINKS); do ln -sf librkv.so.$(VERSION) "$(DESTDIR)$$link" || exit; done
+	ln -sf $(SONAME) "$(DESTDIR)$(LIBRARY_LINK)"
 	$(REFRESH_LINKER)
 	$(if $(DESTDIR)$(filter /usr /usr/local,$(PREFIX)),,printf '%s\n' \
 	  'Programs and librkv are found under this prefix after:' \
@@ -136,7 +136,7 @@ install: stage
 
 # Folders that other programs use as well stay.
 uninstall:
-	for each in $(INSTALLED) $(INSTALLED_ETCD) $(LIBRARY_LINKS); do \
+	for each in $(INSTALLED) $(INSTALLED_ETCD) $(LIBRARY_LINK); do \
 	  rm -f "$(DESTDIR)$${each##*:}" || exit; \
 	done
 	for folder in $(PREFIX)/share/rkv $(PREFIX)/lib/rkv $(DOC) $(CMAKE_PACKAGE); do \

@@ -101,10 +101,6 @@ struct TlsFiles {
 // How the version, revision or value of a key must relate to the operand of a compare.
 enum class Relation { kEqual = 0, kNotEqual = 1, kLess = 2, kGreater = 3 };
 
-// The names in this namespace are used without it. It keeps their symbols apart from those of the
-// smaller structs of release 0.1.0.
-inline namespace [[gnu::abi_tag("v2")]] v2 {
-
 // Room for the fields of later releases, in which 0 means "as before". Leave it alone.
 struct Spare {
   std::array<std::uint64_t, 4> words{};
@@ -345,10 +341,6 @@ struct ReplicasResult : Result {
   std::vector<Replica> replicas;
 };
 
-// clang-format off
-}  // namespace v2
-// clang-format on
-
 class Scan;
 
 // Calls a cluster. Each call returns when it has ended, within its timeout. For one thread at a
@@ -390,7 +382,7 @@ class Client {
 
   // From now on this client and its watchers have the limits kLarge*, under replication paxos.
   // Without this, a call that would send or return a longer key or value is kOverLimit; a watcher
-  // ends with kInvalid. After the first longer write, no release before 0.3.0 can run a replica.
+  // ends with kInvalid.
   void use_large_limits() noexcept;
 
   // kNotFound: there is no such key.
@@ -507,7 +499,7 @@ inline Scan Client::scan(Range range, const ListOptions& options) {
 
 }  // namespace librkv
 
-// Structured bindings see the fields that release 0.1.0 had.
+// Structured bindings see only the first fields, so that a new field breaks no program.
 template <>
 struct std::tuple_size<librkv::Entry> : std::integral_constant<std::size_t, 2> {};
 template <std::size_t kIndex>

@@ -21,7 +21,6 @@
 #include "librkv.h"
 
 namespace librkv {
-inline namespace v2 {
 
 // A change of a key.
 struct Event {
@@ -53,8 +52,6 @@ struct LeaderResult : Result {
   std::uint64_t fence = 0;   // with a value: Lock::fence() of that holder
   bool has_changed = false;  // value or fence differ from the last ok() result, or there was none
 };
-
-}  // namespace v2
 
 // Follows the changes of a key or a range: each one once, in order, and those of a transaction
 // together. It goes on at another replica if its own fails.

@@ -9,7 +9,6 @@
 
 read -ra compiler <<<"${CXX:-g++}"
 ! sanitized || compiler+=("-fsanitize=$(basename "$BUILD")")
-ln -s "$BUILD/lib/librkv.so.$("$RKV" --version | grep -oE '[0-9]+(\.[0-9]+){2}')" librkv.so.0
 expect_status 0 "${compiler[@]}" -std=c++17 -I"$repository/src/librkv" -o bad_day_client \
-  "$(dirname "$0")/bad_day_client.cc" librkv.so.0 -Wl,-rpath,"$PWD"
+  "$(dirname "$0")/bad_day_client.cc" "$BUILD/lib/librkv.so.1" -Wl,-rpath,"$BUILD/lib"
 RKV_TIMEOUT=$deadline exec python3 -B "$(dirname "$0")/bad_day.py" "$@"

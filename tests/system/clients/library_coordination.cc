@@ -105,7 +105,6 @@ void check_lock(librkv::Client& client) {
   expect(!client.transact(fenced).succeeded, "nor may one without the lock");
 }
 
-#ifndef RELEASED_HEADERS
 void check_value(librkv::Client& client) {
   librkv::LeaderWatcher leaders(client, "vote");
   librkv::LeaderResult leader = leaders.next(kPatience);
@@ -153,7 +152,6 @@ void check_names_with_value(librkv::Client& client) {
   }
   expect(librkv::LeaderWatcher(client, "").next({}), Code::kInvalid, "a look without a name");
 }
-#endif
 
 }  // namespace
 
@@ -164,9 +162,7 @@ int main(int argc, char** argv) {
   check_lease(client);
   check_fork(client);
   check_lock(client);
-#ifndef RELEASED_HEADERS
   check_value(client);
   check_names_with_value(client);
-#endif
   return failures == 0 ? 0 : 1;
 }

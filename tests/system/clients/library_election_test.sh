@@ -35,7 +35,7 @@ package=$root/usr/lib/some-arch/cmake/librkv
 for wanted in 0.2 "$version EXACT" "0.2...$version"; do
   expect_status 0 find_package "$package" "$wanted"
   expect_equal 'what CMake finds' "$output" \
-    "$root/usr/lib/some-arch/librkv.so.$version $root/usr/include"
+    "$root/usr/lib/some-arch/librkv.so.1 $root/usr/include"
 done
 for wanted in 99.0 '0.2 EXACT' "0.2...<$version"; do
   expect_status 1 find_package "$package" "$wanted"

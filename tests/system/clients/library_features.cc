@@ -114,7 +114,6 @@ void check_ranges(librkv::Client& client) {
   expect(client.count(all).count == 0 && client.get("c").ok(), "and no other key");
 }
 
-#ifndef RELEASED_HEADERS
 void check_large_limits(librkv::Client& plain, const char* servers) {
   const std::string key(librkv::kLargeKeySizeMax, 'k');
   const std::string value(librkv::kLargeValueSizeMax, 'v');
@@ -128,7 +127,6 @@ void check_large_limits(librkv::Client& plain, const char* servers) {
   expect(plain.list(librkv::Range::of_prefix("kk")), Code::kOverLimit, "its list of a long key");
   expect(plain.del_range({"kk", "m"}).count == 2, "it removes both");
 }
-#endif
 
 void check_cluster(librkv::Client& client, const std::string& file) {
   librkv::ReadOptions fresh;
@@ -161,9 +159,7 @@ int main(int argument_count, char** arguments) {
   check_compares(client);
   check_batches(client);
   check_ranges(client);
-#ifndef RELEASED_HEADERS
   check_large_limits(client, arguments[1]);
-#endif
   check_cluster(client, arguments[2]);
   return failures == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -38,7 +38,7 @@ compile "${cc[@]}" -I/usr/include/tirpc -o hello hello.c kv_clnt.c kv_xdr.c -lti
 
 step 'the library has no names but those of its header'
 exported=$(nm -DC --defined-only "$prefix/lib/librkv.so" | cut -d' ' -f3- |
-  grep -vE '^(librkv::|LIBRKV_0)')
+  grep -vE '^(librkv::|LIBRKV_1)')
 expect_equal 'what else is exported' "$exported" ''
 
 step 'every function'
@@ -53,30 +53,12 @@ expect_status 0 ./coordination "$servers"
 step 'a program forks, and runs out of descriptors and of memory'
 sanitized || expect_status 0 ./process "$servers"   # a sanitizer has an allocator of its own
 
-mkdir released
-if needs_release 0.1.0 'a program that was compiled with the header of release 0.1.0'; then
-  git -C "$repository" show "$released_commit:src/librkv/librkv.h" >released/librkv.h
-  sed -i "s/\"0.1.0\"/\"$(pkg-config --modversion librkv)\"/" released/librkv.h
-  compile "${cxx[@]}" -std=c++17 -Ireleased -o released_client "$client" "${flags[@]}"
-  ! nm -C released_client | grep -q 'librkv::.*v2' || fail 'it has the present header'
-  "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
-  expect_status 0 ./released_client "$servers"
+if ! with_tls && needs_release 'the programs that tested librkv 0.5.0 compile unchanged'; then
+  for name in client features coordination; do
+    git -C "$repository" show "$released_commit:tests/system/clients/library_$name.cc" >"old_$name.cc"
+    compile "${cxx[@]}" -std=c++17 -fsyntax-only -I"${client%/*}" "old_$name.cc" "${flags[@]}"
+  done
 fi
-
-for release in 0.2.0 0.3.0 0.4.0 0.5.0; do
-  ! with_tls || break
-  needs_release $release "programs that were compiled with the headers of $release" || continue
-  for header in librkv.h librkv_coordination.h; do
-    git -C "$repository" show "$released_commit:src/librkv/$header" >"released/$header"
-  done
-  for name in features coordination; do
-    compile "${cxx[@]}" -std=c++17 -Ireleased -DRELEASED_HEADERS -o "released_$name" \
-      "${client/_client/_$name}" "${flags[@]}"
-  done
-  "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'
-  expect_status 0 ./released_features "$servers" replicas.conf
-  expect_status 0 ./released_coordination "$servers"
-done
 
 step 'the static library'
 "$RKV" -s "$servers" del --all >/dev/null || fail 'the keys cannot be removed'

@@ -10,10 +10,10 @@ base_image=debian:$(. /etc/os-release && echo "${VERSION_ID:-$suite}")-slim
 # What the packages of rkv depend on, without versions, alternatives and one another.
 dependencies() {
   local package
-  for package in rkv rkvd rkv-etcd librkv0; do
+  for package in rkv rkvd rkv-etcd librkv1; do
     dpkg-deb -f "$packages/$package"_*.deb Depends Pre-Depends
   done | sed 's/^[A-Za-z-]*: //' | tr ',' '\n' | sed -E 's/[(|].*//; s/ //g; s/:any$//' |
-    grep -vE '^(rkv|rkvd|librkv0)?$' | sort -u
+    grep -vE '^(rkv|rkvd|librkv1)?$' | sort -u
 }
 
 # Makes an installation, and downloads packages with all that they need there.

@@ -22,7 +22,7 @@ declare -A file_of=([contents]=packages/contents.sh [units]=packages/units.sh [t
 # A host that has what the packages depend on. Its apt asks no questions.
 make_template() {   # folder
   mkdir "$1" && tar -xf "$debian/host.tar" -C "$1" && cp -r "$debian/needed" "$1" &&
-    cp "$packages"/{rkv,rkvd,rkv-etcd,librkv0}_*.deb "$1/root" &&
+    cp "$packages"/{rkv,rkvd,rkv-etcd,librkv1}_*.deb "$1/root" &&
     printf 'APT::%s;\n' 'Get::Assume-Yes "true"' 'Install-Recommends "false"' \
       >"$1/etc/apt/apt.conf.d/unattended" &&
     unshare --net env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive \

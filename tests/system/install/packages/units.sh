@@ -3,10 +3,10 @@
 
 step 'the packages install without a network'
 make_hosts_with_rkv 1 2 3
-expect_status 0 shell_at 1 'apt install ./librkv0_*.deb'
+expect_status 0 shell_at 1 'apt install ./librkv1_*.deb'
 
 step 'librkv loads beside the libstdc++ of Debian'
-expect_status 0 shell_at 1 'LD_BIND_NOW=1 LD_PRELOAD="libstdc++.so.6 librkv.so.0" apt-get --version'
+expect_status 0 shell_at 1 'LD_BIND_NOW=1 LD_PRELOAD="libstdc++.so.6 librkv.so.1" apt-get --version'
 expect_equal 'what the loader says' "$error" ''
 
 step 'a replica serves, for its own host only, as a user of its own'
