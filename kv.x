@@ -13,16 +13,11 @@
  *
  * Both have the same procedures and types. Version 1 has the limits KV_KEY_MAX, KV_VALUE_MAX and so
  * on. Version 2 (KV_FEATURE_LARGE) has the limits KV_LARGE_* in their place, under replication
- * paxos. An older server answers it with PROG_MISMATCH. A record of version 2 has up to 8 MiB.
+ * paxos. A record of version 2 has up to 8 MiB.
  *
  * - Version 1 never returns a key or value over its limits, and never leaves one out. A GET, TXN,
  *   RANGE or LEASE_READ whose answer would have one is KV_OVER_LIMIT. A WATCH ends before it, and
  *   the next WATCH is KV_INVALID. The reason names the key. Deletes and overwrites work.
- * - A cluster that 0.4.0 or later has created raises its level at once, unless a founder is older
- *   than 0.3.0. In another cluster the first write over the limits of version 1 does, or the first
- *   LIMIT that sets. From then on no release before 0.3.0 can be a member. That call is
- *   KV_OVER_LIMIT (LIMIT: KV_INVALID) while a member runs an older release, and KV_UNAVAILABLE
- *   while one is down.
  *
  * Rules for all procedures
  *
@@ -36,8 +31,8 @@
  *   it does not know is a failure, and a kv_failure follows it.
  * - The encoding of a type never changes. A later release adds fields in the `extension` of
  *   an argument or a result: its type becomes a union of its own, and case 0 of that union stays
- *   void. Release 0.1.0 has the cases and procedures whose comments name no KV_FEATURE_*. A client
- *   uses another one only with a replica whose counter `features` in STATUS has that bit.
+ *   void. A comment with a KV_FEATURE_* marks what not every release has. A server without that bit
+ *   in the counter `features` of STATUS answers PROC_UNAVAIL or GARBAGE_ARGS.
  * - Calls on one connection may be pipelined; they may run and be answered in any order.
  *   Replies are matched by xid.
  * - Both programs are served over TCP. KV_PROG is also served over UDP, at the same port. Over UDP
@@ -530,8 +525,8 @@ case 0:
     void;
 case 1:
     kv_features features;           /* KV_FEATURE_LEASES. In the arguments: those of the new
-                                       replica, which is KV_DENIED if it lacks one of the level (see
-                                       RAISE_LEVEL). In the answer to such arguments: the level */
+                                       replica, which is KV_DENIED if it may not be a peer (see
+                                       FEATURES). In the answer to such arguments: the level */
 case 2:
     kv_named_join named;            /* KV_FEATURE_HOST_NAMES, under paxos. Only in the
                                        arguments, with a disk and id 0. The answer has case 1 */
@@ -614,9 +609,10 @@ struct kv_peer {
 };
 
 /*
- * The counter named "features" has the bits below for what a server can do. A server without this
- * counter is release 0.1.0. Over TCP, "cluster_features" has the bits that the server and all its
- * peers have named. rkvd(8) lists all counters.
+ * The counter named "features" has the bits below for what a server can do. Each release has all
+ * bits of the one before, so their sum is a number that grows with the release. Over TCP,
+ * "cluster_features" has the lowest such number of the server and its peers, or 0 while one is down.
+ * rkvd(8) lists all counters.
  */
 const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, and FEATURES */
 const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */
@@ -1240,10 +1236,6 @@ struct kv_cancel_args {
  *
  * A lease and a revision mean something only in the cluster that gave them out. STATUS names it. A
  * client that runs long should ask that on each new connection.
- *
- * In a cluster without a level, the first LEASE_GRANT or COMPACT raises it. So does a writing TXN
- * with KV_COMPARE_LEASE, or with a lease in a branch that may not run. From then on release 0.1.0
- * cannot be a member. That call is KV_UNAVAILABLE unless all members are up and have the feature.
  */
 
 struct kv_lease_grant_args {
@@ -1901,7 +1893,7 @@ enum kv_command_kind {
                                        kv_operation_id */
     KV_COMMAND_MEMBERS = 5,         /* under replication paxos: the member list from the next slot
                                        on. Void if the list before it is not the one at `after` */
-    KV_COMMAND_LEVEL = 6,           /* KV_FEATURE_LEASES, as all below: see RAISE_LEVEL */
+    KV_COMMAND_LEVEL = 6,           /* KV_FEATURE_LEASES, as all below: see FEATURES */
     KV_COMMAND_COMPACT = 7,
     KV_COMMAND_GRANT = 8,
     KV_COMMAND_RENEW = 9,
@@ -1978,7 +1970,7 @@ struct kv_command_body {
 typedef opaque kv_command<KV_LARGE_COMMAND_MAX>;
 
 enum kv_phase {
-    KV_PHASE_HELLO = 0,             /* in the place of MEET, for a peer of the first 0.1.0 */
+    KV_PHASE_HELLO = 0,             /* not used; it does not decode */
     KV_PHASE_FORWARD = 1,           /* replication forward: apply these writes */
     KV_PHASE_PAXOS_PRE_VOTE = 10,   /* paxos: see src/replication/paxos/PROTOCOL.txt */
     KV_PHASE_PAXOS_PREPARE = 11,
@@ -2349,7 +2341,7 @@ default:
 /*
  * MEET: replicas tell one another which disk they have, and what they remember of the disks of the
  * others. They do so when they connect, twice a second, and when something changes. Until then they
- * take no RPUT from one another. The first 0.1.0 does not have this procedure.
+ * take no RPUT from one another.
  * src/replication/admission/PROTOCOL.txt has the rules.
  */
 
@@ -2407,8 +2399,8 @@ default:
  * whole state of another one. STATE_FILES makes a copy of the state. The copy consists of files
  * that do not change. STATE_PART reads a part of one of them. The answering replica keeps one copy
  * at a time, and drops it when no part of it was asked for in a minute; then KV_UNAVAILABLE says
- * so, and the caller asks for a new copy. A file with the same hash need not be sent again. The
- * first 0.1.0 does not have these procedures. src/base/env/state_files.h has the rules.
+ * so, and the caller asks for a new copy. A file with the same hash need not be sent again.
+ * src/base/env/state_files.h has the rules.
  */
 
 const KV_STATE_FILES_MAX = 65536;
@@ -2485,8 +2477,7 @@ default:
  * HASH_STATE: under replication paxos, replicas compare their states. The leader names a position
  * that the others have not reached yet, and each replica asks all others for the hash of their
  * state there. The answer comes when the state is hashed, which may take minutes. KV_UNAVAILABLE:
- * this replica was past the position already, or cannot hash. The first 0.1.0 does not have this
- * procedure.
+ * this replica was past the position already, or cannot hash.
  *
  * Under forward, since 0.6.0, the position is ignored. The answer is the hash of the present state,
  * with 0 for every version.
@@ -2516,8 +2507,7 @@ default:
 };
 
 /*
- * CHANGE_LIST: under replication 2pc and forward, the members agree on a new member list. Releases
- * without this procedure keep the members that they were created with.
+ * CHANGE_LIST: under replication 2pc and forward, the members agree on a new member list.
  * src/server/members/PROTOCOL.txt has the rules.
  */
 
@@ -2653,16 +2643,14 @@ default:
 };
 
 /*
- * FEATURES (KV_FEATURE_FEATURES): a replica asks a peer what it can do, once on each connection.
- * PROC_UNAVAIL means release 0.1.0. No replica sends a peer a new arm or command unless that
- * peer has named its feature.
+ * FEATURES (KV_FEATURE_FEATURES): a replica asks each start of a peer for its release. A peer counts
+ * as down if its release is before 0.5.0, or if its number is below the level of the cluster.
  *
- * RAISE_LEVEL (KV_FEATURE_LEASES) has the same types. The level of a cluster is the set of features
- * whose commands may be in its log. A replica that wants to raise it checks that all members have
- * named these features. It calls this at each of them, first with no feature, as a probe. If all
- * answer, it calls again with the features. A member answers when its data directory says, durably,
- * that only programs with these features may open it. That mark is never taken back. Then the
- * replica proposes KV_COMMAND_LEVEL.
+ * The level says which commands may be in the log: 72 for those of 0.5.0, and from 0.6.0 on the
+ * number of the release. KV_COMMAND_LEVEL raises it; src/server/members/PROTOCOL.txt has the rules.
+ *
+ * RAISE_LEVEL (KV_FEATURE_LEASES) has the same types, and only members of 0.5.0 call it, before they
+ * propose a level. A member answers when its data directory is marked with that level, durably.
  */
 
 struct kv_features_args {

@@ -16,7 +16,7 @@
 #                         ROUNDS=n, CHAOS_TESTS="crash pause ..." for some of them
 #   make redis-nemesis    gateways to real Redis servers under resharding, failovers, kills and
 #                         pauses: MINUTES=5 REDIS=redis-server SEED=n
-#   make check-upgrade    from an optimized build of the last release under load, and back
+#   make check-upgrade    from an optimized build of the last release under load
 #   make check-clients    Kubernetes, Patroni, CoreDNS and Traefik on rkv-etcd, as root;
 #                         CLIENTS="..." for some of them
 #   make check-monitoring promtool, a real Prometheus, and the status page in Chromium, after
@@ -120,26 +120,21 @@ $(BUILD)/shifted_clock.so: tests/system/lib/shifted_clock.c | $(BUILD)/packages
 QUICK_PROGRAMS := $(addprefix $(BUILD)/,tests failpoints/rkvd stock_client shifted_clock.so)
 CHECK_PROGRAMS := $(QUICK_PROGRAMS) $(addprefix $(BUILD)/,stock_threads stock_server \
                   service_launcher attacks_stock_server simulator fuzz_targets.so network_relay)
-# Programs of releases; a tree without history does without them. The tests of upgrades begin at the
-# last release, or at another one with make check RELEASED=COMMIT. Those of levels need 0.2.0,
-# and those of other features beside an older replica need 0.3.0 or 0.4.0.
-LAST_RELEASE := $(lastword $(file <tests/releases.txt))
-RELEASED := $(LAST_RELEASE)
-TESTED_RELEASES := $(sort $(RELEASED) $(shell sed -n 's/^0\.[234]\.0 //p' tests/releases.txt))
-RELEASED_PROGRAMS := $(foreach commit,$(TESTED_RELEASES),\
-  $(if $(shell git cat-file -e $(commit) 2>&1 || echo none),,build/released/$(commit)/rkv))
+# The programs of the last release, for the tests of upgrades. A tree without history lacks them.
+RELEASED := $(lastword $(file <tests/releases.txt))
+RELEASED_PROGRAMS := $(if $(shell git cat-file -e $(RELEASED) 2>&1 || echo none),,\
+                       build/released/$(RELEASED)/rkv)
 CHECK_PROGRAMS += $(RELEASED_PROGRAMS)
-build/released/%/rkv: tests/system/upgrade/released/build.sh \
-                      $(wildcard tests/system/upgrade/released/*.names)
+build/released/$(RELEASED)/rkv: tests/system/upgrade/released/build.sh
 	$(call SAY,old)
-	bash $< $* $(@D)
+	bash $< $(RELEASED) $(@D)
 
 .PHONY: check-upgrade
 check-upgrade: build/released/$(RELEASED)/optimized/rkv
 	FULL_LOAD=1 $(MAKE) check TESTS='upgrade_test joining_upgrade_test'
-build/released/$(RELEASED)/optimized/rkv: build/released/$(RELEASED)/rkv
+build/released/$(RELEASED)/optimized/rkv: tests/system/upgrade/released/build.sh
 	$(call SAY,old)
-	bash tests/system/upgrade/released/build.sh $(RELEASED) $(@D) -O2
+	bash $< $(RELEASED) $(@D) -O2
 
 include-rules:
 	python3 tests/include_rules.py
@@ -212,8 +207,7 @@ chaos: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_ROUNDS=$(or $(ROUNDS),10) bash tests/system/lib/chaos/run.sh $(CHAOS_TESTS)
 failover: all $(CHECK_PROGRAMS)
 	BUILD=$(BUILD) CHAOS_KILLS=$(or $(KILLS),100) bash tests/system/lib/chaos/run.sh failover
-check-network: all etcd $(BUILD)/tests $(BUILD)/network_relay \
-               $(filter %/$(RELEASED)/rkv,$(RELEASED_PROGRAMS))
+check-network: all etcd $(BUILD)/tests $(BUILD)/network_relay $(RELEASED_PROGRAMS)
 	python3 -B tests/system/replication/network/main.py --build $(BUILD) \
 	  --released build/released/$(RELEASED) --rows '$(ROWS)' $(SYSTEMS)
 redis-nemesis: all $(BUILD)/tests

@@ -368,7 +368,7 @@ class KvClient:
 
     def _check_cluster(self) -> None:
         """A server that does not name its cluster is trusted: its rules deny that, or the answer is
-        too long for UDP. Releases before 0.5.0 name no disks."""
+        too long for UDP."""
         status, disks = None, {}
         try:
             status = self._ask(wire.STATUS, Encoder().uint(0).extension().bytes(),

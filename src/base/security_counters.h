@@ -24,7 +24,7 @@ constexpr std::uint64_t kRulesNotReloaded = 2;
 constexpr std::uint64_t kRevocationNeedsCare = 4;
 constexpr std::uint64_t kRenewalLacksHost = 8;
 constexpr std::uint64_t kRulesAreNewer = 16;
-// The options that a new member needs too, as the sum of the bits below. Release 0.3.0 lacks it.
+// The options that a new member needs too, as the sum of the bits below.
 constexpr const char* kTlsOptionsCounter = "tls_options";
 constexpr const char* kTlsOptionsHelp =
     "the sum of 1: --tls require, 2: --peer-tls require, 4: --one-root, 8: --peer-any-address, 16: "

@@ -49,8 +49,6 @@ enum class Cause : std::uint8_t {
   kLogDamaged,        // the log of this replica has lost its last promise
   kOtherCluster,      // a revision or a lease is from a cluster that no longer answers here
   kStoreFull,         // the data is at its limit of size
-  kOlderRelease,      // a member lacks a feature that the call needs
-  kNeedsAllMembers,   // the level must be raised, and a member is down or older
   kStateDamaged,      // the disk answers, but a file of the state is wrong or missing
   kStopping,          // the server runs no later call of this connection
 };

@@ -11,6 +11,7 @@
 
 #include "base/failpoint.h"
 #include "base/security_counters.h"
+#include "model/cluster/counter_names.h"
 #include "os/posix/memory_allowed.h"
 #include "os/posix/system.h"
 #include "rkvd/daemon_redis_options.h"
@@ -175,10 +176,10 @@ void Daemon::add_metrics() {
       "memory_limit_bytes", "the value of --memory-mb", [this] { return options_.memory_bytes; },
       Metric::Shown::kNowhere);
   metrics_.add_gauge(kFeaturesCounter, "the features of this server, as bits",
-                     [] { return kOwnFeatures; });
+                     [] { return kOwnRelease; });
   metrics_.add_gauge(
       kClusterFeaturesCounter, "the features that this server and all its peers have named",
-      [this] { return node_->common_features(); }, Metric::Shown::kOverTcp);
+      [this] { return node_->lowest_release(); }, Metric::Shown::kOverTcp);
 }
 
 void Daemon::add_turn_hooks() {

@@ -8,7 +8,7 @@
 #include "base/metrics.h"
 #include "base/status.h"
 #include "model/cluster/cluster.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "os/net/event_loop.h"
 #include "os/net/resolver.h"
 #include "os/net/zones.h"
@@ -52,8 +52,8 @@ class Node {
 
   // Whether other replicas may connect.
   virtual bool has_peers() const = 0;
-  // The features that this server and all its peers have.
-  virtual Features common_features() const = 0;
+  // Of this server and its peers; 0 while a peer is down.
+  virtual Release lowest_release() const = 0;
   // For the port of --http.
   virtual service::ClientService* service() = 0;  // null without a replica or Redis
   virtual peers::Peers* peers() { return nullptr; }

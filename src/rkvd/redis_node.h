@@ -16,7 +16,7 @@ class RedisNode final : public Node {
   explicit RedisNode(const Environment& environment);
 
   bool has_peers() const override { return false; }
-  Features common_features() const override { return kOwnFeatures; }
+  Release lowest_release() const override { return kOwnRelease; }
   service::ClientService* service() override { return &service_; }
   Status begin(const Ports& ports) override;
   void turn() override;

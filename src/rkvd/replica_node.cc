@@ -9,6 +9,7 @@
 #include "base/counted.h"
 #include "base/parse_number.h"
 #include "base/version.h"
+#include "model/cluster/counter_names.h"
 #include "model/cluster/election_times.h"
 #include "os/posix/system.h"
 #include "server/datadir/join.h"
@@ -53,12 +54,13 @@ std::vector<Member> describe_cluster(const Options& options, const datadir::Repl
   return in_force;
 }
 
-service::JoinTerms join_terms_of(const Node::Environment& environment) {
+service::JoinTerms join_terms_of(const Node::Environment& environment, const LevelKeeper& levels) {
   const Options& options = environment.options;
   service::JoinTerms terms{environment.security.join_proof(),
                            options.security.takes_any_peer_address,
                            options.security.has_one_root,
-                           {}};
+                           {},
+                           [&levels] { return levels.level(); }};
   if (options.name) terms.listed = datadir::members_to_ask(options.join).value();
   return terms;
 }
@@ -108,7 +110,8 @@ ReplicaNode::ReplicaNode(const Environment& environment, std::unique_ptr<datadir
   }
   if (const std::string removal = data_->members.removal(data_->record.disk); !removal.empty())
     meetings_.removed(removal);
-  client_service_.serve_members(editor_, environment.resolver, join_terms_of(environment));
+  client_service_.serve_members(editor_, environment.resolver,
+                                join_terms_of(environment, level_keeper_));
   if (protocol_.paxos != nullptr) serve_coordination();
   serve_status();
   serve_notes();
@@ -223,12 +226,7 @@ members::Changes& ReplicaNode::make_changes() {
 }
 
 void ReplicaNode::serve_coordination() {
-  level_raiser_.emplace(members::LevelRaiser::Environment{
-      environment_.cluster, *data_, manager_, peers_, peer_service_, environment_.logger, timers_});
-  requests_.coordination().serve(manager_, *level_raiser_);
-  environment_.metrics.add_gauge(
-      kLevelCounter, "the features that a program needs to open this directory, as bits",
-      [this] { return level_raiser_->level(); }, Metric::Shown::kOverTcp);
+  requests_.coordination().serve(manager_, level_keeper_.gate());
   service::add_coordination_metrics(manager_, environment_.metrics);
 }
 
@@ -238,6 +236,9 @@ void ReplicaNode::serve_status() {
   status.show_peers(peers_);
   status.show_lineage([this] { return lineage_keeper_.lineage(); },
                       [this] { return meetings_.admission().is_shut_out(); });
+  metrics.add_gauge(
+      kLevelCounter, "the lowest value of features with which a program opens this directory",
+      [this] { return level_keeper_.level(); }, Metric::Shown::kOverTcp);
   monitor::add_peer_metrics(peers_, environment_.peer_server, metrics);
   monitor::add_disk_metrics(data_->files, manager_, metrics);
   monitor::add_cache_metrics(data_->files, metrics);
@@ -381,7 +382,7 @@ void ReplicaNode::end() {
 void ReplicaNode::turn() {
   manager_.turn(net::EventLoop::read_clock());
   changes_.after_turn();
-  if (level_raiser_) level_raiser_->after_turn();
+  level_keeper_.after_turn();
   membership_.follow(environment_.loop.now());
   const protocol::Role role = manager_.role();
   role_log_.log_problem(role);

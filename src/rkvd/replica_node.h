@@ -8,6 +8,7 @@
 
 #include "os/net/loop_timers.h"
 #include "rkvd/file_watch.h"
+#include "rkvd/level_keeper.h"
 #include "rkvd/lineage_keeper.h"
 #include "rkvd/list_wiring.h"
 #include "rkvd/make_protocol.h"
@@ -23,7 +24,6 @@
 #include "server/datadir/replica_data.h"
 #include "server/members/changes.h"
 #include "server/members/editor.h"
-#include "server/members/level_raiser.h"
 #include "server/members/log_changes.h"
 #include "server/members/membership.h"
 #include "server/peers/meetings.h"
@@ -48,7 +48,7 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   ReplicaNode& operator=(const ReplicaNode&) = delete;
 
   bool has_peers() const override { return addresses_ != nullptr; }
-  Features common_features() const override { return peers_.common_features(); }
+  Release lowest_release() const override { return peers_.lowest_release(); }
   service::ClientService* service() override { return &client_service_; }
   peers::Peers* peers() override { return &peers_; }
   wire::Report report() override;
@@ -111,9 +111,10 @@ class ReplicaNode final : public Node, private peers::Peers::Listener {
   LineageKeeper lineage_keeper_;
   net::LoopTimers timers_{environment_.loop};
   Readiness readiness_{environment_.cluster, peers_, timers_};
-  std::optional<NamedMember> named_member_;           // with --name
-  std::optional<members::LevelRaiser> level_raiser_;  // under paxos
-  std::unique_ptr<RoleFailures> role_failures_;       // null without --fail
+  LevelKeeper level_keeper_{{environment_.cluster, *data_, manager_, peers_, peer_service_,
+                             environment_.logger, timers_}};
+  std::optional<NamedMember> named_member_;      // with --name
+  std::unique_ptr<RoleFailures> role_failures_;  // null without --fail
   RoleLog role_log_;
   std::optional<FileWatch> file_watch_;                  // its problem comes after those above
   std::optional<transfer::DailyHash> daily_hash_;        // without state_transfer_

@@ -51,7 +51,8 @@ restore::MemberState RestoreHost::state() const {
   state.problem = problem();
   state.position = store.applied();
   state.epoch = store.epoch();
-  state.level = marks.level | files.identity().level;
+  // The level of a plan becomes that of the state. Under 2pc and forward only a directory has one.
+  state.level = files.has_common_log() ? std::max(marks.level, files.identity().level) : 0;
   state.keys = store.keys();
   state.size_bytes = kv::size_of_data(store);
   state.disk_room_bytes = datadir::StagedReplica::room_beside(files);

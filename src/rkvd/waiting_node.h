@@ -27,7 +27,7 @@ class WaitingNode final : public Node {
   WaitingNode(const Environment& environment, posix::DataDirectory directory);
 
   bool has_peers() const override { return false; }
-  Features common_features() const override { return kOwnFeatures; }
+  Release lowest_release() const override { return kOwnRelease; }
   service::ClientService* service() override { return nullptr; }
   Status check_ready() override { return Status::unavailable(why_waiting_); }
   std::optional<datadir::Place> place() const override { return place_; }

@@ -91,11 +91,6 @@ class CallChannel {
   // While this number stays, all answers come over one connection, and so from one process. Over
   // UDP it is always 0, and says nothing.
   virtual std::uint64_t connections_lost() const { return 0; }
-  // Whether the server has answered a call() of this version with PROG_MISMATCH, on the present
-  // connection. For a channel that carries one program.
-  bool has_refused(std::uint32_t version) const {
-    return refused_version_ == version && refused_at_ == connections_lost();
-  }
   // "host:port", as in the reasons.
   virtual const std::string& name() const = 0;
 
@@ -104,9 +99,6 @@ class CallChannel {
 
  private:
   CallOutcome undecodable_reply() const;
-
-  std::uint32_t refused_version_ = 0;
-  std::uint64_t refused_at_ = 0;  // connections_lost() at that time
 };
 
 template <typename Args, typename Results>
@@ -114,12 +106,8 @@ void CallChannel::call(const Procedure<Args, Results>& procedure, const Args& ar
                        TimePoint deadline, std::function<void(const CallOutcome&, Results&)> done) {
   call_raw(procedure.program, procedure.version, procedure.number, nullptr,
            untyped(procedure.encode), &args, deadline,
-           [this, version = procedure.version, decode = procedure.decode, done = std::move(done)](
-               const CallOutcome& outcome, std::string_view results) {
-             if (outcome.error.re_status == RPC_PROGVERSMISMATCH) {
-               refused_version_ = version;
-               refused_at_ = connections_lost();
-             }
+           [this, decode = procedure.decode, done = std::move(done)](const CallOutcome& outcome,
+                                                                     std::string_view results) {
              Decoded<Results> decoded(decode);
              if (outcome.answered() && !decode_all(results, decode, decoded.get())) {
                done(undecodable_reply(), *decoded);

@@ -239,7 +239,7 @@ void check_change(const Command& command, const kv_command_change& change) {
                 "both read the same members");
       return;
     case Command::Kind::kLevel:
-      RKV_CHECK(command.features == arms.level.features && command.position == arms.level.members,
+      RKV_CHECK(command.level == arms.level.features && command.position == arms.level.members,
                 "both read the same level");
       return;
     case Command::Kind::kLimit:

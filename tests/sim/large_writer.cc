@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "model/cluster/features.h"
 #include "model/kv/transaction.h"
 #include "sim/draw.h"
 
@@ -39,10 +38,10 @@ void LargeWriter::write(const kv::Command& command) {
   const auto go_on = [this] { start(); };
   const auto serve = [this, command, go_on](Replica& replica, const ReplicaCaller::Reply& reply) {
     kv::Command proposed = command;
-    if ((replica.store().coordination().marks().level & kFeatureLarge) == 0) {
+    if (replica.store().coordination().marks().level < kLevel050) {
       proposed = {};
       proposed.kind = kv::Command::Kind::kLevel;
-      proposed.features = kFeatureLeases | kFeatureLarge;
+      proposed.level = kLevel060;
       proposed.position = replica.store().members().slot;
     }
     replica.manager().write(proposed, [this, proposed, go_on, reply,

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "model/cluster/clock_error.h"
-#include "model/cluster/features.h"
 #include "model/kv/transaction.h"
 #include "sim/draw.h"
 
@@ -68,10 +67,10 @@ void LeaseHolders::write(const kv::Command& command, const Written& written) {
   const auto serve = [this, command, written, failed, sent = scheduler_.now()](
                          Replica& replica, const ReplicaCaller::Reply& reply) {
     kv::Command proposed = command;
-    if ((replica.store().coordination().marks().level & kFeatureLeases) == 0) {
+    if (replica.store().coordination().marks().level < kLevelOfLeases) {
       proposed = {};
       proposed.kind = kv::Command::Kind::kLevel;
-      proposed.features = kFeatureLeases;
+      proposed.level = kLevelOfLeases;
       proposed.position = replica.store().members().slot;
     }
     replica.manager().write(proposed, [this, proposed, written, failed, sent, reply,

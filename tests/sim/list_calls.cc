@@ -9,7 +9,7 @@ template <typename Answer>
 void ListCalls::call(ReplicaId to, ListCallFields fields, Done<Answer> done) {
   const auto end = [alive = std::weak_ptr(alive_), done = std::move(done)](const Status& status,
                                                                            Answer answer) {
-    if (!alive.expired()) done({status, false, std::move(answer)});
+    if (!alive.expired()) done({status, std::move(answer)});
   };
   if (!is_up(to)) {
     return tasks_.after({}, [end, to] { end(Status::unavailable(name_of(to) + " is down"), {}); });

@@ -21,8 +21,7 @@ template <typename Answer>
 struct Called {
   // kUnavailable: no answer came, or the replica did nothing. kUnknown: it may have done something.
   Status status;
-  bool is_older_release = false;  // it failed because the replica does not know the procedure
-  Answer answer{};                // on success
+  Answer answer{};  // on success
 };
 
 }  // namespace rkv::env

@@ -183,7 +183,6 @@ struct Description<AskLineage> {
   static Lineage read(LineageOk& ok, const std::string& /*server*/) {
     return std::move(ok.lineage);
   }
-  static Lineage of_older_server(const std::string& /*server*/) { return {}; }
 };
 template struct Call<AskLineage>;
 
@@ -211,9 +210,8 @@ struct Description<TryHealth> {
     return {request.writes ? TRUE : FALSE, {}};
   }
   static HealthTrial read(const kv_health_ok& ok, const std::string& server) {
-    return {true, ok.only_removes != FALSE, server};
+    return {ok.only_removes != FALSE, server};
   }
-  static HealthTrial of_older_server(const std::string& /*server*/) { return {}; }
 };
 template struct Call<TryHealth>;
 
@@ -236,7 +234,6 @@ struct Description<Whoami> {
     }
     return identity;
   }
-  static Identity of_older_server(const std::string& server) { return {server, {}}; }
 };
 template struct Call<Whoami>;
 
@@ -258,7 +255,6 @@ struct Description<AskRecent> {
     }
     return recent;
   }
-  static Recent of_older_server(const std::string& /*server*/) { return {}; }
 };
 template struct Call<AskRecent>;
 
@@ -279,7 +275,6 @@ struct Description<ShareNotes> {
     }
     return notes;
   }
-  static Notes of_older_server(const std::string& /*server*/) { return {}; }
 };
 template struct Call<ShareNotes>;
 
@@ -301,9 +296,6 @@ struct Description<Trace> {
                    time_in_trace(ok.now_us), ok.dropped,          {}};
     for (const kv_trace_step& it : items_of(ok.steps)) page.steps.push_back(trace_step_of(it));
     return page;
-  }
-  static Status of_older_server(const std::string& server) {
-    return Status::invalid(server + " runs a version before 0.4.0, which has no trace");
   }
 };
 template struct Call<Trace>;

@@ -11,7 +11,7 @@
 #include "base/byte_size.h"
 #include "base/limits.h"
 #include "client/core/witness.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 #include "model/cluster/reasons.h"
 #include "model/cluster/remedies.h"
 #include "model/cluster/roles.h"
@@ -319,8 +319,7 @@ Verdict judge_trials(const Verdict& before, const std::vector<WriteTrial>& trial
   std::string failing;
   for (const auto& [replica, result] : trials) {
     const Status status = result.status();
-    if (status.ok() ? !result.value().was_made : status.code() == StatusCode::kDenied)
-      return before;
+    if (status.code() == StatusCode::kDenied) return before;
     if (status.ok() && !working) working = replica;
     if (!status.ok() && failing.empty())
       failing = fmt::format("replica {}: {}", replica.value, status.reason());

@@ -26,7 +26,7 @@ std::optional<std::uint64_t> counter_of(const ReplicaStatus& status, std::string
 // also calls the peers down that it reaches; that does not count.
 bool is_seen_down(const PeerStatus& peer);
 
-// The roles that --fail has stopped. Over UDP, and before 0.4.0, a server does not name them.
+// The roles that --fail has stopped. Over UDP, a server does not name them.
 // One entry "unknown" then stands for all.
 std::vector<std::string> stopped_roles_of(const ReplicaStatus& status);
 // "--fail has stopped the acceptor and the learner of replica 3"; empty if all roles run.
@@ -64,8 +64,7 @@ struct WriteTrial {
   ReplicaId replica;
   Result<HealthTrial> result;
 };
-// The verdict after these trials. It stays as it was if an older release or the access rules have
-// prevented one.
+// The verdict after these trials. It stays as it was if the access rules have prevented one.
 Verdict judge_trials(const Verdict& before, const std::vector<WriteTrial>& trials);
 
 // Why puts are refused for a full disk or memory, as the replicas report it; empty if they do not.

@@ -1,4 +1,4 @@
-// The procedures of watches, leases and the limit of size. Release 0.1.0 lacks them.
+// The procedures of watches, leases and the limit of size.
 
 #include <kv.h>
 
@@ -25,7 +25,7 @@ std::optional<Entry> entry_on_lease(const kv_entry_if_there& wire, LeaseId lease
 template <Effect kEffect>
 struct NumberDescription {
   static Traits traits(const auto& /*request*/, const CallOptions& /*options*/) {
-    return {.effect = kEffect, .needs_features = true};
+    return {.effect = kEffect};
   }
   static void read(const kv_number_ok& ok, NumberOutcome& outcome) {
     outcome.number = ok.number;
@@ -44,12 +44,8 @@ struct Description<Watch> {
   }
   static Traits traits(const Watch& watch, const CallOptions& /*options*/) {
     const Duration wait = std::clamp(watch.wait, Duration(), kv::kWatchWaitMax);
-    return {.reads_history = true,
-            .needs_features = true,
-            .can_forgo_extension = watch.query.wants_steps,
-            .wait = watch.query.from == 0 ? Duration() : wait,
-            .tag = watch.tag,
-            .needs_undo = watch.query.review.has_value()};
+    return {
+        .reads_history = true, .wait = watch.query.from == 0 ? Duration() : wait, .tag = watch.tag};
   }
   static kv_watch_args args(const Watch& watch, const Copy& copy) {
     const EventQuery& query = watch.query;
@@ -57,7 +53,7 @@ struct Description<Watch> {
     const kv::Review review = query.review.value_or(kv::Review());
     kv_watch_extension extension{query.review ? 1U : 0U, {{review.last, review.values_below}}};
     if (review.is_of_replaced) extension = {2, {.replaced = {review.last, review.values_below}}};
-    if (query.wants_steps && !copy.is_for_older_server) extension = {3, {}};
+    if (query.wants_steps) extension = {3, {}};
     return {refer<kv_bound>(query.range.first),
             is_one_key ? kv_bound{} : refer<kv_bound>(query.range.end),
             is_one_key ? TRUE : FALSE,
@@ -124,9 +120,6 @@ struct Description<Renew> {
   static Status check(const Renew& renew, const Bounds& /*bounds*/) {
     return kv::validate_lease_order(kv::Command::Kind::kRenew, {renew.ids});
   }
-  static Traits traits(const Renew& /*renew*/, const CallOptions& /*options*/) {
-    return {.needs_features = true};
-  }
   static kv_lease_renew_args args(const Renew& renew, const Copy& /*copy*/) {
     return {{static_cast<u_int>(renew.ids.size()), const_cast<LeaseId*>(renew.ids.data())}, {}};
   }
@@ -154,13 +147,9 @@ template <>
 struct Description<ReadLeases> {
   static constexpr auto kProcedure =
       procedure(LEASE_READ, xdr_kv_lease_read_args, xdr_kv_lease_read_result);
-  static Traits traits(const ReadLeases& request, const CallOptions& /*options*/) {
-    return {.needs_features = true,
-            .can_forgo_extension = request.query.is_ttl_only && request.query.ids.empty()};
-  }
   static kv_lease_read_args args(const ReadLeases& request, const Copy& copy) {
     const LeaseQuery& query = request.query;
-    kv_lease_read_extension extension{query.is_ttl_only && !copy.is_for_older_server ? 1U : 0U, {}};
+    kv_lease_read_extension extension{query.is_ttl_only ? 1U : 0U, {}};
     if (!query.ids.empty()) {
       extension = {
           2, {{static_cast<u_int>(query.ids.size()), const_cast<LeaseId*>(query.ids.data())}}};
@@ -195,7 +184,7 @@ template <>
 struct Description<Compact> : NumberDescription<Effect::kReads> {
   static constexpr auto kProcedure = procedure(COMPACT, xdr_kv_compact_args, xdr_kv_number_result);
   static Traits traits(const Compact& /*request*/, const CallOptions& /*options*/) {
-    return {.needs_features = true, .is_repeatable_change = true};
+    return {.is_repeatable_change = true};
   }
   static kv_compact_args args(const Compact& compact, const Copy& /*copy*/) {
     return {compact.revision, {}};
@@ -225,10 +214,6 @@ struct Description<Limit> {
     outcome.bytes = ok.size;
     outcome.limit_bytes = ok.limit;
     outcome.position = ok.position;
-  }
-  static SizeOutcome of_older_server(const std::string& server) {
-    return failed_answer<SizeOutcome>(Status::invalid(
-        server + " runs a version before 0.3.0, without a limit of size: upgrade it"));
   }
 };
 template struct Call<Limit>;

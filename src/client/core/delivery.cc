@@ -171,7 +171,6 @@ void Delivery::open_copy(Operation& operation, ServerPool::Index server) {
   const SharedCopy copy =
       copies_->open(operation, server, std::min(operation.options.patience, share));
   copy->is_at_leader = finder_ && operation.wants_leader() && finder_->sent(server);
-  copy->is_for_older_server = std::exchange(operation.is_for_older_server, false);
   ClusterGuard& guard = pool_->guard();
   const bool is_tcp = target_.transport() == net::Transport::kTcp;
   if (guard.is_on() || (operation.options.wants_cluster && is_tcp))
@@ -197,8 +196,7 @@ void Delivery::transmit(const SharedCopy& copy) {
                              operation.options.consistency == Consistency::kSequential;
   copy->seen = is_sequential || ids_.tell_seen() ? seen_ : 0;
   rpc::CallChannel& channel = pool_->channel(copy->server);
-  copy->is_large =
-      options_.is_large && (!channel.has_refused(KV_V2) || !operation.over_plain_bounds.ok());
+  copy->is_large = options_.is_large;
   operation.send(channel, copy, [this, &sent = *copy](const auto& outcome, const auto& answer) {
     take_outcome(sent, outcome, answer);
   });

@@ -112,7 +112,6 @@ class Delivery {
   void judge_answer(OpenCopy& of_read, const Operation::Answer& answer);
   void distrusted(OpenCopy& copy, const rpc::CallOutcome& outcome);
   void copy_ended(OpenCopy& copy, const rpc::CallOutcome& outcome, const Operation::Answer& answer);
-  void fall_back(Operation& operation, ServerPool::Index server);
   void not_answered(Operation& operation, ServerPool::Index server,
                     const rpc::CallOutcome& outcome);
   void answered(const OpenCopy& copy, const Operation::Answer& answer);

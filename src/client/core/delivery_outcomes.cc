@@ -16,12 +16,6 @@ constexpr int kBusyInARowMax = 3;
 // After this many connections have ended before an operation was sent, that is a failure.
 constexpr int kMissedConnectionsMax = 3;
 
-std::string why_too_old(const Operation& operation, const std::string& server) {
-  return server + (operation.needs_undo
-                       ? " runs a release before 0.4.0: upgrade it"
-                       : " runs an older version without watches and leases: upgrade it");
-}
-
 // Whether the server may have refused this copy by itself. Another server may then run another
 // copy. A retry gets kInvalid again from replicas, but Redis remembers no refusal.
 bool may_be_of_one_server(StatusCode code, bool may_run_later) {
@@ -101,26 +95,16 @@ void Delivery::copy_ended(OpenCopy& copy, const rpc::CallOutcome& outcome,
       ++operation.missed_connections <= kMissedConnectionsMax) {
     return send_again(operation, server);
   }
-  if (copy.is_large && outcome.error.re_status == RPC_PROGVERSMISMATCH) {
-    return fall_back(operation, server);
-  }
-  const bool is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
-  if (!copy.is_for_older_server && is_older && operation.can_forgo_extension) {
-    operation.is_for_older_server = true;
-    return send_again(operation, server);
-  }
-  const bool lacks_features = (operation.needs_features || operation.needs_undo) &&
-                              (is_older || outcome.error.re_status == RPC_PROCUNAVAIL);
+  const bool is_older = lacks_call(outcome);
   std::string reason = outcome.answered() ? answer.status.reason() : outcome.reason;
-  if (lacks_features) reason = why_too_old(operation, pool_->name(server));
+  if (is_older) reason = older_server(pool_->name(server)).reason();
   std::erase_if(operation.reasons, [server](const auto& each) { return each.server == server; });
   if (!reason.empty()) {
-    operation.reasons.push_back({server, std::move(reason), outcome.answered(),
-                                 outcome.error.re_status == RPC_AUTHERROR,
-                                 outcome.answered() ? answer.status.cause() : cause_of(outcome),
-                                 lacks_features && operation.needs_undo});
+    operation.reasons.push_back(
+        {server, std::move(reason), outcome.answered(), outcome.error.re_status == RPC_AUTHERROR,
+         outcome.answered() ? answer.status.cause() : cause_of(outcome), is_older});
   }
-  if (lacks_features) {
+  if (is_older) {
     operation.answerer = {};
     send(operation);
   } else if (outcome.answered()) {
@@ -128,16 +112,6 @@ void Delivery::copy_ended(OpenCopy& copy, const rpc::CallOutcome& outcome,
   } else {
     not_answered(operation, server, outcome);
   }
-}
-
-// The server lacks version 2. A cluster with such a member has nothing over kPlainBounds.
-void Delivery::fall_back(Operation& operation, ServerPool::Index server) {
-  const Status& refusal = operation.over_plain_bounds;
-  if (refusal.ok()) return send_again(operation, server);
-  const std::string reason =
-      refusal.reason() + " (" + pool_->name(server) + " runs a version before 0.3.0)";
-  operation.answerer = {};
-  refused(operation, refusal.with_reason(reason));
 }
 
 void Delivery::not_answered(Operation& operation, ServerPool::Index server,

@@ -32,12 +32,9 @@ namespace rkv::client {
 // and only where they are needed:
 //
 //   check(request, bounds)                     why it may not be sent
-//   shortened(request)                         a request within kPlainBounds that means the same
-//                                              to a server without version 2
 //   traits(request, options)                   how it is sent; by default as a small read
 //   fits(request, outcome)                     whether a success is an answer to this request
 //   record(request, outcome, options, ...)     writes its line of the recording
-//   of_older_server(server)                    the answer of a server that lacks the procedure
 template <typename Request>
 struct Description;
 
@@ -104,20 +101,14 @@ template <typename Request, typename Args, typename Results, typename Take>
 void send_copy(rpc::CallChannel& channel, rpc::Procedure<Args, Results> described,
                const Request& request, const Copy& copy, TimePoint until, Take take) {
   if (copy.is_large) described.version = KV_V2;
-  channel.call<Args, Results>(
-      described, Description<Request>::args(request, copy), until,
-      [server = &channel.name(), take = std::move(take)](const rpc::CallOutcome& outcome,
-                                                         Results& results) {
-        if constexpr (requires { Description<Request>::of_older_server(*server); }) {
-          if (outcome.error.re_status == RPC_PROCUNAVAIL) {
-            typename Request::Answer answer = Description<Request>::of_older_server(*server);
-            return take({rpc::CallOutcome::Kind::kAnswered, {}}, &answer);
-          }
-        }
-        if (!outcome.answered()) return take(outcome, nullptr);
-        typename Request::Answer answer = answer_in<Request>(results, *server);
-        take(outcome, &answer);
-      });
+  channel.call<Args, Results>(described, Description<Request>::args(request, copy), until,
+                              [server = &channel.name(), take = std::move(take)](
+                                  const rpc::CallOutcome& outcome, Results& results) {
+                                if (!outcome.answered()) return take(outcome, nullptr);
+                                typename Request::Answer answer =
+                                    answer_in<Request>(results, *server);
+                                take(outcome, &answer);
+                              });
 }
 
 template <typename Request>
@@ -131,15 +122,8 @@ class DescribedOperation final : public Operation {
   }
 
   void send(rpc::CallChannel& channel, std::shared_ptr<OpenCopy> copy, CopyDone done) override {
-    std::optional<Request> shortened;
-    if constexpr (requires { Described::shortened(request_); }) {
-      if (!copy->is_large && !Described::check(request_, kPlainBounds).ok()) {
-        shortened = Described::shortened(request_);
-      }
-    }
     const Copy arguments = arguments_of(*copy);
-    send_copy(channel, Described::kProcedure, shortened ? *shortened : request_, arguments,
-              deadline,
+    send_copy(channel, Described::kProcedure, request_, arguments, deadline,
               [this, copy = std::move(copy), done = std::move(done)](
                   const rpc::CallOutcome& outcome, Kept* answer) {
                 if (!copy->is_open) return;
@@ -165,8 +149,7 @@ class DescribedOperation final : public Operation {
 
   void record(CallRecorder& recorder, const CallRecorder::Call& call) const override {
     if constexpr (requires { Described::record(request_, answer_, options, recorder, call); }) {
-      // The format of a recording has neither leases nor past revisions.
-      if (!needs_features) Described::record(request_, answer_, options, recorder, call);
+      if (is_recorded) Described::record(request_, answer_, options, recorder, call);
     }
   }
 
@@ -209,17 +192,10 @@ void Call<Request>::start(AsyncClient& client, Request request, Done<Request> do
                           const CallOptions& options) {
   using Described = Description<Request>;
   Status refused;
-  Status over_plain_bounds;
   if constexpr (requires { Described::check(request, kPlainBounds); }) {
-    refused = Described::check(request, kPlainBounds);
-    if (!refused.ok() && client.options().is_large) {
-      over_plain_bounds = std::exchange(refused, Described::check(request, kLargeBounds));
-    }
-    if constexpr (requires { Described::shortened(request); }) over_plain_bounds = Status();
+    refused = Described::check(request, bounds_of(client.options().is_large));
   }
-  std::unique_ptr<Operation> operation = make(std::move(request), std::move(done), options);
-  operation->over_plain_bounds = std::move(over_plain_bounds);
-  client.start(std::move(operation), refused);
+  client.start(make(std::move(request), std::move(done), options), refused);
 }
 
 template <typename Request>
@@ -233,11 +209,12 @@ template <typename Request>
 void Call<Request>::send(rpc::CallChannel& channel, const Request& request, const Copy& copy,
                          TimePoint until, Ended ended) {
   send_copy(channel, Description<Request>::kProcedure, request, copy, until,
-            [effect = traits_of(request, {}).effect, ended = std::move(ended)](
-                const rpc::CallOutcome& outcome, Answer* answer) {
-              ended(outcome, answer != nullptr
-                                 ? std::move(*answer)
-                                 : failed_answer<Answer>(failure_of(outcome, effect)));
+            [effect = traits_of(request, {}).effect, server = &channel.name(),
+             ended = std::move(ended)](const rpc::CallOutcome& outcome, Answer* answer) {
+              if (answer != nullptr) return ended(outcome, std::move(*answer));
+              ended(outcome,
+                    failed_answer<Answer>(lacks_call(outcome) ? older_server(*server)
+                                                              : failure_of(outcome, effect)));
             });
 }
 

@@ -1,4 +1,4 @@
-// TIMES and PURGE. Releases before 0.4.0 lack them.
+// TIMES and PURGE.
 
 #include <kv.h>
 
@@ -11,7 +11,6 @@ namespace {
 struct AtReplicaDescription {
   static Traits traits(const auto& request, const CallOptions& /*options*/) {
     return {.first_server = request.replica.server,
-            .needs_undo = true,
             .is_for_one_replica = request.replica.id != ReplicaId()};
   }
 };
@@ -21,16 +20,11 @@ struct AtReplicaDescription {
 template <>
 struct Description<AskTimes> : AtReplicaDescription {
   static constexpr auto kProcedure = procedure(TIMES, xdr_kv_times_args, xdr_kv_times_result);
-  static Traits traits(const AskTimes& request, const CallOptions& options) {
-    Traits traits = AtReplicaDescription::traits(request, options);
-    traits.can_forgo_extension = request.wants_room;
-    return traits;
-  }
-  static kv_times_args args(const AskTimes& request, const Copy& copy) {
+  static kv_times_args args(const AskTimes& request, const Copy& /*copy*/) {
     return {request.replica.id.value,
             request.query.from,
             request.query.around_s,
-            {request.wants_room && !copy.is_for_older_server ? 1U : 0U, {}}};
+            {request.wants_room ? 1U : 0U, {}}};
   }
   static void read(const kv_times_ok& ok, TimesOutcome& outcome) {
     outcome.position = ok.position;

@@ -155,9 +155,8 @@ struct Description<Get> {
   static Status check(const Get& get, const Bounds& bounds) {
     return kv::validate_key(get.key, bounds);
   }
-  static Traits traits(const Get& get, const CallOptions& options) {
-    return {
-        .size = get.key.size(), .reads_keys = true, .can_forgo_extension = options.wants_leases};
+  static Traits traits(const Get& get, const CallOptions& /*options*/) {
+    return {.size = get.key.size(), .reads_keys = true};
   }
   static kv_get_args args(const Get& get, const Copy& copy) {
     kv_get_args args{refer<kv_key>(get.key), {kGetWithMissingPosition, {}}};
@@ -197,13 +196,11 @@ struct Description<Transact> {
     Status status = kv::validate_transaction(transaction, bounds);
     return status.ok() ? kv::fits_command(transaction, {}, bounds) : status;
   }
-  static Traits traits(const Transact& request, const CallOptions& options) {
-    const bool uses_leases = kv::uses_leases(request.transaction);
+  static Traits traits(const Transact& request, const CallOptions& /*options*/) {
     return {.effect = kv::only_reads(request.transaction) ? Effect::kReads : Effect::kWrites,
             .size = kv::size_of_data(request.transaction),
             .reads_keys = true,
-            .needs_features = uses_leases,
-            .can_forgo_extension = options.wants_leases && !uses_leases};
+            .is_recorded = !kv::uses_leases(request.transaction)};
   }
   static TransactArgs args(const Transact& request, const Copy& copy) {
     const Transaction& transaction = request.transaction;
@@ -256,19 +253,13 @@ struct Description<ReadPage> {
     return Status::invalid(fmt::format("the token has {} bytes, none has more than {}",
                                        query.token.size(), bounds.token_size));
   }
-  static ReadPage shortened(ReadPage request) {
-    request.query.range = request.query.range.shortened(kKeySizeMax);
-    return request;
-  }
-  static Traits traits(const ReadPage& request, const CallOptions& options) {
+  static Traits traits(const ReadPage& request, const CallOptions& /*options*/) {
     const RangeQuery& query = request.query;
     const bool is_past = query.revision != 0;
     const bool goes_on = !query.token.empty() && !is_past;
     return {.size = query.range.first.size() + query.range.end.size() + query.token.size(),
             .reads_history = is_past,
-            .needs_features = is_past,
-            .can_forgo_extension =
-                query.counts_all() || (is_past ? options.reads_compacted : options.wants_leases),
+            .is_recorded = !is_past,
             .is_of_first_server = goes_on,
             .first_server = goes_on ? query.server : ""};
   }
@@ -277,10 +268,10 @@ struct Description<ReadPage> {
     const u_int of_present = copy.wants_leases ? kRangeWithLeases : 0;
     kv_range_extension extension{query.revision != 0 ? kRangeAtRevision : of_present,
                                  {.at = query.revision}};
-    if (query.counts_all() && !copy.is_for_older_server) {
+    if (query.counts_all()) {
       extension = {kRangeCountAll, {.count_at = query.revision}};
     }
-    if (query.revision != 0 && copy.reads_compacted && !copy.is_for_older_server) {
+    if (query.revision != 0 && copy.reads_compacted) {
       extension = {kRangeKept, {.kept = {query.revision, query.counts_all() ? TRUE : FALSE}}};
     }
     return {refer<kv_bound>(query.range.first),

@@ -27,14 +27,11 @@ namespace rkv::client {
 // How an operation is sent. The description of its procedure derives this from the request.
 struct Traits {
   Effect effect = Effect::kReads;
-  std::size_t size = 0;         // bytes of keys and values
-  bool is_slow = false;         // it takes long even if nothing is wrong
-  bool reads_keys = false;      // a get or a transaction, which the leader answers fastest
-  bool reads_history = false;   // of which each server has another amount
-  bool needs_features = false;  // release 0.1.0 cannot execute it
-  // It can be sent without its extension to a server that does not know it. Release 0.1.0 lacks the
-  // one that asks for leases, 0.3.0 that for a lease's TTL alone, and 0.4.0 that for steps.
-  bool can_forgo_extension = false;
+  std::size_t size = 0;        // bytes of keys and values
+  bool is_slow = false;        // it takes long even if nothing is wrong
+  bool reads_keys = false;     // a get or a transaction, which the leader answers fastest
+  bool reads_history = false;  // of which each server has another amount
+  bool is_recorded = true;     // the format of a recording has neither leases nor past revisions
   // It changes something, but a second copy succeeds and changes nothing. So it is sent as a read
   // is, without an operation id. Without a clear answer its outcome is unknown.
   bool is_repeatable_change = false;
@@ -42,7 +39,6 @@ struct Traits {
   std::uint64_t tag = 0;            // not 0: it can be canceled
   bool is_of_first_server = false;  // no other server can execute it, even if that one is busy
   std::string first_server = {};    // the server to try first; empty: any
-  bool needs_undo = false;          // releases before 0.4.0 cannot execute it
   bool is_for_one_replica = false;  // the others answer kNotFound
 };
 
@@ -57,7 +53,7 @@ class Operation : public Traits {
     bool was_answered = false;
     bool is_of_tls = false;  // one side has refused the other's TLS, or the lack of it
     Cause cause = Cause::kOther;
-    bool lacks_undo = false;
+    bool lacks_call = false;  // the server runs an older release
   };
   // The answer to a copy.
   struct Answer {
@@ -81,11 +77,10 @@ class Operation : public Traits {
     bool is_at_leader = false;  // for the LeaderFinder
     bool is_sent = false;       // a channel has it; else it waits for the ClusterGuard
     std::uint32_t xid = 0;
-    OperationId id = {};               // of a write
-    Position seen = 0;                 // 0: the call does not need it
-    bool is_large = false;             // it is a call of version 2
-    bool is_for_older_server = false;  // it forgoes the extension
-    Duration held = {};                // see Try; only while tries are logged
+    OperationId id = {};    // of a write
+    Position seen = 0;      // 0: the call does not need it
+    bool is_large = false;  // it is a call of version 2
+    Duration held = {};     // see Try; only while tries are logged
   };
   using Looks = std::multimap<TimePoint, Operation*>;
   // `answer` is set if the outcome is kAnswered.
@@ -130,7 +125,7 @@ class Operation : public Traits {
 
   // The same if every server is too old.
   bool is_too_new() const {
-    return !reasons.empty() && std::ranges::all_of(reasons, &Reason::lacks_undo);
+    return !reasons.empty() && std::ranges::all_of(reasons, &Reason::lacks_call);
   }
 
   const CallOptions options;
@@ -156,10 +151,8 @@ class Operation : public Traits {
   std::uint64_t answers = 0;                      // so far
   Status refusal;  // that ends it, unless an open copy brings a result
   bool is_canceled = false;
-  bool is_for_older_server = false;  // the next copy forgoes that extension
-  Status over_plain_bounds;          // why version 1 cannot carry it
-  Status gone;                       // a server has not kept the history that it reads
-  Answerer gone_at;                  // that server
+  Status gone;                   // a server has not kept the history that it reads
+  Answerer gone_at;              // that server
   bool was_unavailable = false;  // in this round, a server that may have kept it could not serve
   // The latest reason of each server why the operation did not end there.
   std::vector<Reason> reasons;
@@ -169,10 +162,9 @@ class Operation : public Traits {
     return {copy.id,
             {options.consistency, copy.seen, options.max_staleness},
             options.wants_revisions || options.wants_leases,
-            options.wants_leases && !copy.is_for_older_server,
+            options.wants_leases,
             std::max(begun + wait - copy.opened_at, Duration()),
             copy.is_large,
-            copy.is_for_older_server,
             options.reads_compacted};
   }
 };

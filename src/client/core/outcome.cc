@@ -7,17 +7,9 @@ namespace {
 
 using Kind = rpc::CallOutcome::Kind;
 
-// Whether the server does not offer the procedure; another server may.
+// Whether another program than rkvd has answered; another server may be the right one.
 bool is_not_offered(const rpc::CallOutcome& outcome) {
-  switch (outcome.error.re_status) {
-    case RPC_PROGUNAVAIL:
-    case RPC_PROGVERSMISMATCH:
-    case RPC_PROCUNAVAIL:
-    case RPC_VERSMISMATCH:
-      return true;
-    default:
-      return false;
-  }
+  return outcome.error.re_status == RPC_PROGUNAVAIL || outcome.error.re_status == RPC_VERSMISMATCH;
 }
 
 // Whether the call is too long for the transport, and so for every server.
@@ -26,6 +18,16 @@ bool is_too_long(const rpc::CallOutcome& outcome) {
 }
 
 }  // namespace
+
+bool lacks_call(const rpc::CallOutcome& outcome) {
+  const clnt_stat error = outcome.error.re_status;
+  return outcome.kind == Kind::kRefused &&
+         (error == RPC_PROCUNAVAIL || error == RPC_PROGVERSMISMATCH || error == RPC_CANTDECODEARGS);
+}
+
+Status older_server(const std::string& server) {
+  return Status::unavailable(server + " runs an older release that lacks this call: upgrade it");
+}
 
 bool may_try_elsewhere(const rpc::CallOutcome& outcome, Effect effect) {
   switch (outcome.kind) {
@@ -58,9 +60,6 @@ Status failure_of(const rpc::CallOutcome& outcome, Effect effect) {
   }
   if (outcome.error.re_status == RPC_AUTHERROR) {
     return {StatusCode::kDenied, outcome.reason, cause_of(outcome)};
-  }
-  if (outcome.kind == Kind::kRefused && outcome.error.re_status == RPC_CANTDECODEARGS) {
-    return Status::invalid(outcome.reason);
   }
   return Status::unavailable(outcome.reason);
 }

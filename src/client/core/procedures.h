@@ -94,8 +94,7 @@ struct Revoke {
   LeaseId id = 0;
 };
 
-// One page. A server before 0.4.0 ignores LeaseQuery::is_ttl_only. LeaseQuery::ids needs
-// kFeatureManyTtls.
+// One page.
 struct ReadLeases {
   using Answer = LeasesOutcome;
   LeaseQuery query;
@@ -124,7 +123,7 @@ struct AskTimes {
   using Answer = TimesOutcome;
   AtReplica replica;
   kv::TimeQuery query;
-  bool wants_room = false;  // a server without kFeatureRoom does not tell it
+  bool wants_room = false;  // see kv::TimePage::room_bytes
 };
 
 // Begins a purge, or asks whether it is done.
@@ -145,26 +144,25 @@ struct AskStatus {
   bool state_hash = false;  // also hash the whole state, which reads every key and value there
 };
 
-// It names no cluster under redis, and at a release before 0.5.0.
+// It names no cluster under redis.
 struct AskLineage {
   using Answer = Result<Lineage>;
 };
 
-// Has a server try a read, or a write that changes no key. health.h also knows older servers.
+// Has a server try a read, or a write that changes no key.
 struct TryHealth {
   using Answer = Result<HealthTrial>;
   bool writes = false;
 };
 
-// What a server has seen lately; nothing from a release before 0.3.0. With a port, the caller
-// instead names itself as a gateway.
+// What a server has seen lately. With a port, the caller instead names itself as a gateway.
 struct AskRecent {
   using Answer = Result<Recent>;
   std::string gateway_host = {};  // empty: the address that the call comes from
   std::uint16_t gateway_port = 0;
 };
 
-// Tells a server the news, if any, and reads its notes; nothing from a release before 0.4.0.
+// Tells a server the news, if any, and reads its notes.
 struct ShareNotes {
   using Answer = Result<Notes>;
   enum class News { kNone, kBackup, kGatewayFails };  // as kv_news
@@ -172,8 +170,7 @@ struct ShareNotes {
   AskRecent gateway = {};  // that fails
 };
 
-// Begins the trace of the connection, or reads its next steps. kInvalid from a release before
-// 0.4.0.
+// Begins the trace of the connection, or reads its next steps.
 struct Trace {
   using Answer = Result<TracePage>;
   Duration duration;
@@ -219,9 +216,8 @@ struct Copy {
   kv::ReadOptions read = {};  // a write uses `seen` alone, and only if Session::may_lose_writes
   bool wants_revisions = false;
   bool wants_leases = false;
-  Duration wait = {};                // the rest of the time for which the server may hold it back
-  bool is_large = false;             // it is a call of version 2
-  bool is_for_older_server = false;  // which has refused the extension of the copy before
+  Duration wait = {};     // the rest of the time for which the server may hold it back
+  bool is_large = false;  // it is a call of version 2
   bool reads_compacted = false;
 };
 

@@ -27,10 +27,7 @@ void send_restore(rpc::CallChannel& channel, const restore::Request& request, Ti
       kRestore, request, until,
       [server = channel.name(), ended = std::move(ended)](const rpc::CallOutcome& outcome,
                                                           RestoreResult& result) {
-        if (outcome.error.re_status == RPC_PROCUNAVAIL) {
-          return ended(Status::unavailable(server + " runs a release before 0.4.0: upgrade it"),
-                       false);
-        }
+        if (lacks_call(outcome)) return ended(older_server(server), false);
         if (!outcome.answered()) {
           const Status failure = failure_of(outcome, Effect::kReads);
           return ended(failure, failure.code() == StatusCode::kUnavailable);

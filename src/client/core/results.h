@@ -263,7 +263,6 @@ struct ReplicaStatus {
 
 // A trial of HEALTH that has not failed.
 struct HealthTrial {
-  bool was_made = false;      // false: the server is of release 0.1.0, which has no HEALTH
   bool only_removes = false;  // see kv_health_ok in kv.x
   std::string server = {};    // that has answered
 };
@@ -275,8 +274,8 @@ struct Identity {
     bool may_read = false;
     bool may_write = false;
   };
-  std::string server;   // that has answered
-  std::string address;  // empty: the server is of release 0.1.0, which has no WHOAMI
+  std::string server;  // that has answered
+  std::string address;
   bool uses_tls = false;
   bool has_certificate = false;
   std::vector<std::string> names = {};

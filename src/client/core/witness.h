@@ -22,7 +22,7 @@ struct Witness {
   bool has_quorum = false;  // it knows a leader, or reaches a majority
   Position applied = 0;
   std::string problem;
-  std::optional<Lineage> lineage;  // none from a release before 0.5.0
+  std::optional<Lineage> lineage;  // none from a server without data
 
   static Witness of(const ReplicaStatus& status);
 

@@ -13,8 +13,8 @@ namespace rkv::client {
 Status try_to_read(Client& client, Duration timeout);
 
 // Checks whether some replica takes a put now, without changing a key. Replication forward can only
-// be tried with a del, which a full disk takes too. A replica before 0.5.0 reports that as success,
-// and a later one does until it hears of a peer's lack of room. So `check_room` is asked too there.
+// be tried with a del, which a full disk takes too. A replica reports that as success until it
+// hears of a peer's lack of room. So `check_room` is asked too there.
 Status try_to_write(Client& client, Duration timeout, FunctionRef<Status()> check_room);
 
 }  // namespace rkv::client

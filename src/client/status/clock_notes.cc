@@ -9,7 +9,7 @@
 
 #include "base/duration_text.h"
 #include "model/cluster/clock_error.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 
 namespace rkv::client {
 

@@ -8,7 +8,7 @@
 namespace rkv::client {
 
 // Adds a sentence without its full stop, if a replica's clock is more than kClockSkewMaxS away from
-// the median. Releases before 0.5.0 do not report their clocks. Pure.
+// the median. Pure.
 void add_clock_warning(const std::vector<StatusRow>& rows, std::vector<std::string>& warnings);
 
 }  // namespace rkv::client

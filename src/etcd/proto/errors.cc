@@ -15,9 +15,6 @@ Error error_of(const Status& status) {
     case StatusCode::kUnavailable:
     case StatusCode::kBusy:
       if (status.cause() == Cause::kDiskFull) return kNoSpace;
-      if (status.cause() == Cause::kNeedsAllMembers) {
-        return {Code::kUnavailable, "rkv: the first use of this feature needs all members"};
-      }
       return status.code() == StatusCode::kBusy ? kTooManyRequests : kNoLeader;
     case StatusCode::kDenied:
       return kNoPermission;

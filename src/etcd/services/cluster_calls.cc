@@ -10,7 +10,7 @@
 #include "client/core/cluster_verdict.h"
 #include "etcd/upstream/first_server.h"
 #include "etcd/upstream/purge_run.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 #include "os/net/address.h"
 
 namespace rkv::etcd {
@@ -159,8 +159,7 @@ void serve_health(const UnaryCallPointer& call, bool is_text) {
                                {kHealthTimeout});
   }
   call->upstream.call(Channel::kCalls, client::TryHealth(),
-                      [answer](const auto& read) { answer(read.ok() && read.value().was_made); },
-                      {kHealthTimeout});
+                      [answer](const auto& read) { answer(read.ok()); }, {kHealthTimeout});
 }
 
 pb::HealthCheckResponse serving_of(const ClusterView& view) {

@@ -133,7 +133,6 @@ class SnapshotStream final : public ServerStream {
     count_all();
   }
 
-  // An older replica counts page by page.
   void count_keys(const client::RangeQuery& query, std::uint64_t counted) {
     const auto on_answer = [this, query, counted](client::PageOutcome page) {
       options_.timeout = kSnapshotCallTimeout;
@@ -207,7 +206,6 @@ class SnapshotStream final : public ServerStream {
 
   client::LeaseQuery take_used_leases() {
     const auto take = [this] { return used_leases_.extract(used_leases_.begin()).value(); };
-    if (!upstream().view().has(kFeatureManyTtls)) return {.id = take(), .is_ttl_only = true};
     client::LeaseQuery query{.is_ttl_only = true};
     while (!used_leases_.empty() && query.ids.size() < kEntriesMax) query.ids.push_back(take());
     return query;

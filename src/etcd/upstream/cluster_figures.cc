@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/core/cluster_verdict.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 
 namespace rkv::etcd {
 

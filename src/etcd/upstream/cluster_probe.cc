@@ -9,7 +9,6 @@
 #include "base/bytes.h"
 #include "client/core/cluster_verdict.h"
 #include "etcd/upstream/first_server.h"
-#include "model/cluster/features.h"
 
 namespace rkv::etcd {
 namespace {
@@ -19,10 +18,8 @@ constexpr Duration kStatusInterval = seconds(1);
 constexpr Duration kShortStatusInterval = milliseconds(100);
 // Streams end after this many probes without a leader: 3 to 4 s after its loss, as in etcd.
 constexpr std::uint64_t kLeaderlessProbesMax = 2;
-// A new cluster raises its level as soon as it has a leader, which is its revision 1. That came
-// with the release of this feature.
-constexpr Features kFeatureOfFounders = kFeatureUndo;
-// A probe waits this long for that revision before it ends, and this long before it writes.
+// A new cluster raises its level as soon as it has a leader, which is its revision 1. A probe waits
+// this long for that revision before it ends, and this long before it writes.
 constexpr Duration kFoundingUsualTime = seconds(1);
 constexpr Duration kFoundingTimeMax = seconds(10);
 
@@ -96,7 +93,7 @@ void ClusterProbe::on_empty_replica() {
   const TimePoint now = upstream_.timers().now();
   const TimePoint since = empty_since_.value_or(now);
   empty_since_ = since;
-  if (view_.has(kFeatureOfFounders) && now - since < kFoundingTimeMax) {
+  if (now - since < kFoundingTimeMax) {
     return leave_empty_replica(now - since < kFoundingUsualTime);
   }
   if (std::exchange(has_written_, false)) return leave_empty_replica(false);
@@ -115,9 +112,9 @@ void ClusterProbe::try_read(const Mark& mark, const client::ReplicaStatus& statu
     }
     health_.leaderless_probes = 0;
     if (!health_.is_ready) {
-      return read.value().was_made ? ask() : end_probe(Status::unavailable("it has no leader"));
+      return ask();
     }
-    const bool is_there = read.value().was_made && read.value().server == status.server;
+    const bool is_there = read.value().server == status.server;
     if (is_there && status.applied < mark.seen) return ask_after_read(mark, status);
     end_probe({});
   };

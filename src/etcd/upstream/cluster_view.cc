@@ -35,7 +35,6 @@ ClusterView::Source ClusterView::on_answer(const Mark& mark, const ClusterId& cl
 ClusterView::Source ClusterView::on_status(const Mark& mark, const client::ReplicaStatus& status) {
   const bool is_other = cluster_ != ClusterId() && status.cluster != cluster_;
   if (!status.paxos || (is_other && status.leader == ReplicaId())) return Source::kFormer;
-  features_ = counter_of(status, kFeaturesCounter).value_or(0);
   const std::uint64_t round = status.paxos->ballot.round;
   const Source source = on_answer(mark, status.cluster, status.applied, false);
   if (source != Source::kFormer) term_ = std::max(term_, round);

@@ -7,7 +7,6 @@
 
 #include "base/ids.h"
 #include "client/core/results.h"
-#include "model/cluster/features.h"
 
 namespace rkv::etcd {
 
@@ -58,8 +57,6 @@ class ClusterView {
   // False while no replica that answers knows a leader. It takes up to 3 s to become false.
   bool has_leader() const { return health.leaderless_probes == 0; }
   bool serves() const { return health.is_ready && has_leader(); }
-  // Whether the replica that was probed last has this feature.
-  bool has(Features feature) const { return (features_ & feature) != 0; }
   // The term never falls while the id of the cluster stays.
   void fill(pb::ResponseHeader& header, Position revision) const;
 
@@ -72,7 +69,6 @@ class ClusterView {
 
   ClusterId cluster_;  // all 0 before the first answer
   ReplicaId member_;
-  Features features_ = 0;
   std::uint64_t term_ = 1;
   std::uint64_t generation_ = 0;
   bool has_new_id_ = false;  // the id tells this generation from the one before

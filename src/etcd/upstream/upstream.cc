@@ -6,7 +6,7 @@
 
 namespace rkv::etcd {
 
-// A watch may have two polls. At a replica before 0.3.0, a canceled one stays for some seconds.
+// A watch may have two polls.
 Upstream::Upstream(Environment& environment, std::function<void()> on_new_cluster)
     : timers_(environment.timers()),
       logger_(environment.logger()),

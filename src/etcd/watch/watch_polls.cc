@@ -3,8 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "model/cluster/features.h"
-
 namespace rkv::etcd {
 namespace {
 
@@ -27,7 +25,7 @@ class WatchPolls::SharedCall : public std::enable_shared_from_this<SharedCall> {
 
   void begin(const Request& request) {
     client::Watch watch{request.query, request.wait, tag_};
-    watch.query.wants_steps = polls_.upstream_.view().has(kFeatureSteps);
+    watch.query.wants_steps = true;
     begun_within_ = request.query.skip == 0 ? 0 : request.query.from;
     polls_.upstream_.call(Channel::kWatches, std::move(watch),
                           [weak = weak_from_this()](client::EventsOutcome outcome) {

@@ -65,7 +65,7 @@ std::optional<WatchRequests::Ready> WatchRequests::next() {
   return ready;
 }
 
-// False if the bounds of the joint range are too long for a replica before 0.3.0.
+// False if the bounds of the joint range are too long for a call.
 bool WatchRequests::ask_for_all() {
   kv::Range all = query_of(requests_.front().request.create_request()).range;
   Askers askers;
@@ -78,7 +78,7 @@ bool WatchRequests::ask_for_all() {
     if (range.first < all.first) all.first = range.first;
     if (!all.end.empty() && (range.end.empty() || range.end > all.end)) all.end = range.end;
   }
-  if (std::max(all.first.size(), all.end.size()) > kKeySizeMax) return false;
+  if (std::max(all.first.size(), all.end.size()) > kLargeBounds.key_size) return false;
   ask(std::move(all), std::move(askers), is_joint);
   return true;
 }

@@ -101,7 +101,7 @@ Status BackupFile::begin_snapshot(const std::string& spool_folder) {
   if (!reader.ok()) return reader.status();
   snapshot_ = std::make_unique<snapshot::Reader>(std::move(reader).value());
   contents_.is_snapshot = true;
-  contents_.level = restore::kHighestLevel;
+  contents_.level = kLevel050;
   contents_.revision = snapshot_->contents().revision;
   return snapshot_->contents().check_fit();
 }
@@ -162,7 +162,7 @@ Status BackupFile::count(const restore::Record& record) {
   const std::uint64_t keys = record.key.empty() ? 0 : 1;
   contents_.keys += keys;
   contents_.bytes += record.key.size() + record.entry.value.size();
-  contents_.level |= restore::level_of(record);
+  contents_.level = std::max(contents_.level, restore::level_of(record));
   if (snapshot_ == nullptr && record.entry.version > kDumpKeyVersionMax) {
     return Status::invalid("it has an impossible version for the key " + printable(record.key));
   }

@@ -20,8 +20,6 @@
 namespace rkv {
 namespace {
 
-constexpr std::uint64_t kFormatVersion = 1;
-
 constexpr const char* kHashField = "xxh3_128";
 constexpr const char* kHeaderHashField = "header_xxh3_128";
 constexpr const char* kVersionsHashField = "versions_xxh3_128";
@@ -41,7 +39,7 @@ std::string canonical_bytes(XXH128_hash_t hash) {
 }
 
 Json with_version(const Json& fields) {
-  Json header = {{"rkv_dump", kFormatVersion}};
+  Json header = {{"rkv_dump", kDumpVersion}};
   if (!fields.is_null()) header.update(fields);
   return header;
 }
@@ -242,7 +240,7 @@ Result<DumpRange> DumpReader::range() const {
 Status DumpReader::take_header(const Json& json) {
   const std::optional<std::uint64_t> version = find_number(json, "rkv_dump");
   if (!version) return failure(with_advice("this is not the header of a dump"));
-  if (*version < kFormatVersion || *version > kDumpVersionLarge) {
+  if (*version == 0 || *version > kDumpVersion) {
     return failure(
         fmt::format("this is version {} of the format, which this rkv does not know", *version));
   }

@@ -26,11 +26,9 @@ constexpr std::size_t kDumpLineMax = 6 * (kLargeBounds.key_size + kLargeBounds.v
 // The most fields and elements in the JSON of one line.
 constexpr std::size_t kDumpLineItemsMax = 256;
 
-// A dump has this version if a key has a lease, so that release 0.1.0 refuses it. A dump with --at
-// has it even without one. Other dumps have 1.
+// Dumps of all versions are read. From 2 on a key may have a lease, and 3 has the large limits.
 constexpr std::uint64_t kDumpVersionWithLeases = 2;
-// A dump has this version if its cluster has the level kFeatureLarge. It may have leases too.
-constexpr std::uint64_t kDumpVersionLarge = 3;
+constexpr std::uint64_t kDumpVersion = 3;
 
 // The lease of a key.
 struct DumpLease {

@@ -10,7 +10,7 @@ namespace rkv::access {
 constexpr std::size_t kUsersFileSizeMax = std::size_t{4} << 20;
 
 // The file may have one line "# MARK HEX", whose secret goes into each token. It is a comment, so
-// htpasswd keeps it, and 0.4.0 reads the file.
+// htpasswd keeps it.
 constexpr std::string_view kTokenSecretMark = "rkv-etcd-token-secret";
 constexpr std::size_t kTokenSecretSize = 32;  // bytes
 

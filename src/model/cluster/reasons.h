@@ -20,8 +20,6 @@ constexpr const char* kMemoryIsNearlyFull =
     "is nearly full: delete keys, or raise rkvd --memory-mb";
 constexpr const char* kRedisTakesNoPuts = "Redis takes no puts";
 
-// The first use of a feature in an upgraded cluster waits for a member.
-constexpr const char* kNeedsAllMembers = "needs all members, with version";
 // The problem of a member during the switch of a restore begins so.
 constexpr const char* kHoldsForRestore = "it holds for a restore";
 // A problem that begins so says nothing about writes.
@@ -45,7 +43,6 @@ inline std::string full_memory_of(ReplicaId replica) {
 
 // The cause of a refusal by a server.
 inline Cause cause_of_refusal(std::string_view reason) {
-  if (reason.contains(kNeedsAllMembers)) return Cause::kNeedsAllMembers;
   const bool is_full = reason.contains(kIsNearlyFull) || reason.contains(kNoMajorityHasRoom);
   return is_full ? Cause::kDiskFull : Cause::kOther;
 }

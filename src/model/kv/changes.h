@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "model/cluster/features.h"
 #include "model/cluster/member_list.h"
+#include "model/cluster/release.h"
 #include "model/kv/command.h"
 #include "model/kv/entry.h"
 #include "model/kv/lease.h"
@@ -44,8 +44,8 @@ struct ReplyChange {
 
 // The settings that are a part of the state. A change of one must copy the others.
 struct StateMarks {
-  Features level = 0;      // the features whose commands may be in the log: RAISE_LEVEL in kv.x
-  Position compacted = 0;  // the history below this position must not be read
+  Level level = 0;               // which commands may be in the log
+  Position compacted = 0;        // the history below this position must not be read
   std::uint64_t size_limit = 0;  // bytes, see size_limit.h; 0: none
   bool operator==(const StateMarks&) const = default;
   // Without a limit, the encoding is that of release 0.2.0.

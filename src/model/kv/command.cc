@@ -31,7 +31,7 @@ struct CommandView {
   std::uint64_t epoch = 0;
   std::shared_ptr<const MemberList> members;
   std::shared_ptr<const LeaseOrder> lease;
-  Features features = 0;
+  Level level = 0;
   Position position = 0;
   std::string_view caller;
   bool is_large = false;
@@ -168,7 +168,7 @@ Result<Command> decode_command(std::string_view bytes) {
                  view.epoch,
                  std::move(view.members),
                  std::move(view.lease),
-                 view.features,
+                 view.level,
                  view.position,
                  std::string(view.caller),
                  view.is_large,
@@ -222,7 +222,7 @@ Status fits_plain_answer(std::string_view key, std::size_t value_size) {
                                       std::to_string(is_long_key ? key.size() : value_size) +
                                       " bytes, and this client takes " +
                                       std::to_string(is_long_key ? kKeySizeMax : kValueSizeMax) +
-                                      ": use a client with the higher limits of rkv 0.3.0"};
+                                      ": use a client with the higher limits of KV_V2"};
 }
 
 }  // namespace rkv::kv

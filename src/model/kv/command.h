@@ -13,8 +13,8 @@
 #include "base/limits.h"
 #include "base/status.h"
 #include "base/xdr.h"
-#include "model/cluster/features.h"
 #include "model/cluster/member_list.h"
+#include "model/cluster/release.h"
 #include "model/kv/lease.h"
 #include "model/kv/transaction.h"
 
@@ -34,7 +34,7 @@ struct Command {
     kRenew = 9,
     kRevoke = 10,
     kExpire = 11,  // proposed by the leader, see replica::LeaseTimer
-    kLimit = 12,   // sets StateMarks::size_limit; needs kFeatureLarge
+    kLimit = 12,   // sets StateMarks::size_limit
   };
   friend constexpr Kind last_of(Kind /*any*/) { return Kind::kLimit; }
 
@@ -46,11 +46,11 @@ struct Command {
   std::uint64_t epoch = 0;                                   // kEpoch
   std::shared_ptr<const MemberList> members = nullptr;       // kMembers
   std::shared_ptr<const LeaseOrder> lease = nullptr;         // kGrant, kRenew, kRevoke and kExpire
-  Features features = 0;                                     // kLevel
+  Level level = 0;                                           // kLevel
   Position position = 0;  // kCompact: its revision; kLevel: the slot of the member list
   // Of a kGrant: the owner. Of other commands that use leases: see Lease::is_open_to().
   std::string caller = {};
-  // The command and its results have kLargeBounds. The state must have the level kFeatureLarge.
+  // The command and its results have kLargeBounds. The state must have kLevel050.
   bool is_large = false;
   std::uint64_t size_limit = 0;  // kLimit
 
@@ -81,7 +81,7 @@ struct Command {
         io(it.members);
         break;
       case Kind::kLevel:
-        io(it.features, it.position);
+        io(it.level, it.position);
         break;
       case Kind::kCompact:
         io(it.position);

@@ -54,7 +54,7 @@ struct EventQuery {
   bool wants_dels = true;
   std::optional<Review> review = {};
   bool reads_compacted = false;  // only the server sets it: see Coordination::floor()
-  bool wants_steps = false;      // not with a review. A server without kFeatureSteps gives 0
+  bool wants_steps = false;      // not with a review
 };
 
 // All events of a query up to below `next`, and `next_skip` events of that position.

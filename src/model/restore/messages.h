@@ -11,8 +11,8 @@
 #include "base/limits.h"
 #include "base/time.h"
 #include "base/xdr.h"
-#include "model/cluster/features.h"
 #include "model/cluster/member_list.h"
+#include "model/cluster/release.h"
 #include "model/restore/record.h"
 
 namespace rkv::restore {
@@ -55,7 +55,7 @@ struct MemberState {  // kv_restore_member
   std::string problem;  // why it does not serve, or lacks a peer; empty: all is well
   Position position = 0;
   std::uint64_t epoch = 0;
-  Features level = 0;
+  Level level = 0;
   std::uint64_t keys = 0;
   std::uint64_t size_bytes = 0;
   std::uint64_t disk_room_bytes = 0;  // for a second state
@@ -76,7 +76,7 @@ struct Plan {    // kv_restore_plan
   std::string source;  // the file, for people
   Position revision = 0;
   std::uint64_t epoch = 0;
-  Features level = 0;
+  Level level = 0;
 
   // The plan must have a member.
   ReplicaId driver() const { return old.disks.begin()->first; }

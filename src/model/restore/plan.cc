@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/byte_size.h"
 #include "base/bytes.h"
@@ -66,9 +67,9 @@ Status check_configuration(const Configuration& expected, const MemberState& mem
 Status check_protocol(const Contents& contents, bool is_paxos) {
   if (is_paxos || (contents.level == 0 && !contents.is_snapshot)) return {};
   if (contents.is_snapshot) return Status::invalid("a snapshot of etcd needs replication paxos");
-  return Status::invalid(fmt::format(
-      "the file has {}, which need replication paxos",
-      (contents.level & kFeatureLarge) != 0 ? "long keys or values" : "keys with leases"));
+  return Status::invalid(
+      fmt::format("the file has {}, which need replication paxos",
+                  contents.level >= kLevel050 ? "long keys or values" : "keys with leases"));
 }
 
 Status check_member(const Contents& contents, const MemberState& member) {
@@ -103,17 +104,17 @@ Result<Plan> make_draft(const Contents& contents, std::string_view source,
     if (!status.ok()) return status;
     draft.revision = std::max(draft.revision, member.position + kRevisionLead);
     draft.epoch = std::max(draft.epoch, member.epoch);
-    draft.level |= member.level;
+    draft.level = std::max(draft.level, member.level);
   }
   if (members.size() == draft.old.disks.size()) return draft;
   return Status::unavailable("the members have just changed: try again");
 }
 
 Status check_plan(const Plan& plan, const MemberState& member) {
+  constexpr std::array kLevels = {kLevelOfLeases, kLevel050, kLevel060};
   const bool is_level =
-      plan.level == 0 ||
-      (member.is_paxos && (plan.level == kFeatureLeases || plan.level == kHighestLevel));
-  const bool takes_limit = plan.old.size_limit_bytes == 0 || plan.level == kHighestLevel;
+      plan.level == 0 || (member.is_paxos && std::ranges::contains(kLevels, plan.level));
+  const bool takes_limit = plan.old.size_limit_bytes == 0 || plan.level >= kLevel050;
   if (plan.id == ClusterId() || plan.id == plan.old.cluster || !is_level || !takes_limit ||
       plan.revision > kPlannedRevisionMax || plan.epoch > kPlannedEpochMax) {
     return Status::invalid("the plan has an impossible id, level, revision or epoch");

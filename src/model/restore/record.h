@@ -6,7 +6,7 @@
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/xdr.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "model/kv/entry.h"
 
 namespace rkv::restore {
@@ -29,7 +29,7 @@ struct Record {
 struct Contents {
   bool is_snapshot = false;
   Position revision = 0;  // of the cluster that it is from; 0: not known
-  Features level = 0;     // that a cluster needs for it
+  Level level = 0;        // that a cluster needs for it
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0;  // of the keys and values
   std::uint64_t leases = 0;
@@ -43,14 +43,12 @@ struct Contents {
   }
 };
 
-constexpr Features kHighestLevel = kFeatureLeases | kFeatureLarge;
-
 // The level that a cluster needs for this key of a dump.
-inline Features level_of(const Record& record) {
+inline Level level_of(const Record& record) {
   if (record.key.size() > kKeySizeMax || record.entry.value.size() > kValueSizeMax) {
-    return kHighestLevel;
+    return kLevel050;
   }
-  return record.entry.lease == 0 ? 0 : kFeatureLeases;
+  return record.entry.lease == 0 ? 0 : kLevelOfLeases;
 }
 
 }  // namespace rkv::restore

@@ -80,7 +80,6 @@ void Admission::met(ReplicaId id, const Meeting& meeting, TimePoint now) {
   if (is_present && !is_same) return;
   if (!is_same) peer.has_confirmed = peer.has_our_record = false;
   peer.is_met = true;
-  peer.is_older_release = false;
   peer.is_lost = false;
   peer.has_answered = true;
   peer.heard_at = now;
@@ -105,16 +104,6 @@ void Admission::answered(ReplicaId id, const Meeting& meeting, TimePoint now) {
   Peer& peer = peers_.at(id);
   if (peer.has_our_record || peer.meeting.self.start != meeting.self.start) return;
   peer.has_our_record = true;
-  settle(now);
-}
-
-void Admission::met_older_release(ReplicaId id, TimePoint now) {
-  Peer& peer = peers_.at(id);
-  peer = Peer();
-  peer.is_older_release = true;
-  peer.is_lost = false;
-  peer.has_answered = true;
-  peer.heard_at = now;
   settle(now);
 }
 
@@ -325,12 +314,6 @@ std::string Admission::find_problem() const {
   return why_waiting();
 }
 
-bool Admission::only_waits() const {
-  const bool has_older = std::any_of(peers_.begin(), peers_.end(),
-                                     [](const auto& each) { return each.second.is_older_release; });
-  return !problem_.empty() && problem() == why_waiting() && (durable_.is_founded || !has_older);
-}
-
 std::string Admission::why_waiting() const {
   if (!durable_.is_founded) return why_not_founded();
   return is_ready_ ? std::string() : "it is asking the other replicas what they remember of it";
@@ -348,9 +331,6 @@ bool Admission::knows_others(const Meeting& meeting) const {
 std::string Admission::why_not_founded() const {
   std::string missing;
   for (const auto& [id, peer] : peers_) {
-    if (peer.is_older_release) {
-      return name(id) + " runs an older version: a new cluster needs the same one everywhere";
-    }
     if (peer.is_met) continue;
     missing += (missing.empty() ? "" : ", ") + name(id);
     if (!peer.why_lost.empty()) missing += " (" + peer.why_lost + ")";
@@ -361,7 +341,6 @@ std::string Admission::why_not_founded() const {
 
 bool Admission::accepts(ReplicaId id, const Peer& peer) const {
   if (!problem_.empty()) return false;
-  if (peer.is_older_release) return record_.is_upgraded && !is_complete() && members_.slot == 0;
   if (!peer.is_met || !peer.refusal.empty() || !peer.meeting.is_ready) return false;
   const auto known = durable_.peers.find(id);
   return known != durable_.peers.end() && known->second.start == peer.meeting.self.start;
@@ -370,11 +349,6 @@ bool Admission::accepts(ReplicaId id, const Peer& peer) const {
 std::string Admission::why_down(ReplicaId id) const {
   if (!problem_.empty()) return "this replica does not serve: " + problem_;
   const Peer& peer = peers_.at(id);
-  if (peer.is_older_release) {
-    return accepts(id, peer) ? std::string()
-                             : "it runs an older version, but the cluster knows its disk from a "
-                               "newer one: start the newer version again";
-  }
   if (!peer.is_met) return "it has not reported its disk yet";
   if (!peer.refusal.empty()) return peer.refusal;
   if (!peer.meeting.problem.empty()) return "it does not serve: " + peer.meeting.problem;
@@ -386,7 +360,7 @@ bool Admission::takes(ReplicaId id, StartId start) const {
   const auto found = peers_.find(id);
   if (found == peers_.end()) return false;
   const Peer& peer = found->second;
-  return peer.is_accepted && (peer.is_older_release || peer.meeting.self.start == start);
+  return peer.is_accepted && peer.meeting.self.start == start;
 }
 
 }  // namespace rkv::admission

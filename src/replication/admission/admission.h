@@ -57,8 +57,6 @@ class Admission {
   void met(ReplicaId peer, const Meeting& meeting, TimePoint now);
   // The same for a peer's answer to a message from meeting_for().
   void answered(ReplicaId peer, const Meeting& meeting, TimePoint now);
-  // For a peer that does not support meetings: the first 0.1.0.
-  void met_older_release(ReplicaId peer, TimePoint now);
   // For a peer without a connection, or one that refuses to meet, with the reason.
   void lost(ReplicaId peer, const std::string& reason, TimePoint now);
   // A peer says that this replica was removed from the cluster. It then serves no clients, but
@@ -110,7 +108,7 @@ class Admission {
   // Whether the last meeting with this peer has taken place.
   bool meets(ReplicaId peer) const { return peers_.contains(peer) && !peers_.at(peer).is_lost; }
   // Whether the problem is a normal part of a start: it ends when the other replicas have answered.
-  bool only_waits() const;
+  bool only_waits() const { return !problem_.empty() && problem() == why_waiting(); }
   // Why this replica does not work with a peer; empty if it does.
   std::string why_down(ReplicaId peer) const;
   // True if messages from this start of a peer are accepted.
@@ -121,7 +119,6 @@ class Admission {
  private:
   struct Peer {
     bool is_met = false;
-    bool is_older_release = false;
     bool is_lost = true;
     bool has_answered = false;    // it has said what it remembers of this replica
     bool has_our_record = false;  // its present start was told what this replica remembers of it

@@ -43,7 +43,7 @@ class Forward final : public protocol::Protocol {
     bool is_member = false;  // if not, it gets no writes
     bool up = false;
     std::string reason;    // why it is not up; names the peer
-    bool has_room = true;  // for puts; the first 0.1.0 does not report it
+    bool has_room = true;  // for puts
   };
   // Writes that travel in one message: applied here, and on their way to the peers.
   struct Batch {

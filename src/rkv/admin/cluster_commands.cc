@@ -13,7 +13,7 @@
 #include "client/recipes/health.h"
 #include "client/status/security_notes.h"
 #include "client/status/status_query.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 #include "model/kv/transaction.h"
 #include "rkv/admin/recent_report.h"
 #include "rkv/admin/replica_survey.h"
@@ -361,7 +361,7 @@ ExitStatus run_status(const Options& options, Session& session) {
     write_output(describe_history(rows));
   }
   if (options.all && options.format != OutputFormat::kJson) {
-    write_output(describe_features(rows) + describe_way_back(rows));
+    write_output(describe_releases(rows));
   }
   if (const std::string advice = advice_without_quorum(rows); has_verdict && !advice.empty())
     write_error("status: " + advice);

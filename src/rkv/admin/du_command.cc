@@ -36,8 +36,7 @@ class ClusterKeys final : public KeySpace {
     const client::CountOutcome counted =
         client::count_range(client_, range.shortened(client_.bounds().key_size), call_);
     if (!counted.status.ok()) return counted.status;
-    if (counted.count == 0 || counted.bytes > 0) return kv::Tally{counted.count, counted.bytes};
-    return Status::unavailable(counted.server + " runs a release before 0.4.0: upgrade it");
+    return kv::Tally{counted.count, counted.bytes};
   }
   Result<std::string> edge(const kv::Range& range, bool is_last) override {
     client::Listing listing(client_, range,

@@ -11,7 +11,6 @@
 #include "client/core/procedures.h"
 #include "client/status/clock_notes.h"
 #include "client/status/status_query.h"
-#include "model/cluster/features.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {
@@ -46,13 +45,7 @@ client::RecentView ask_recent(const std::vector<client::StatusRow>& rows,
 
 client::NotesView ask_notes(const std::vector<client::StatusRow>& rows,
                             const client::Target& target, Duration timeout) {
-  // An older replica would count the call as rejected.
-  std::vector<client::StatusRow> able = rows;
-  std::erase_if(able, [](const client::StatusRow& row) {
-    return !row.status.ok() ||
-           (counter_of(row.status.value(), kFeaturesCounter).value_or(0) & kFeatureNotes) == 0;
-  });
-  auto view = client::NotesView::of(ask_those_up<client::ShareNotes, Notes>(able, target, timeout));
+  auto view = client::NotesView::of(ask_those_up<client::ShareNotes, Notes>(rows, target, timeout));
   client::add_clock_warning(rows, view.warnings);
   return view;
 }

@@ -11,7 +11,7 @@
 
 namespace rkv::cli {
 
-// Asks the replicas that have answered STATUS. One of an older release adds nothing.
+// Asks the replicas that have answered STATUS.
 client::RecentView ask_recent(const std::vector<client::StatusRow>& rows,
                               const client::Target& target, Duration timeout);
 client::NotesView ask_notes(const std::vector<client::StatusRow>& rows,

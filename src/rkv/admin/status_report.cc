@@ -15,8 +15,9 @@
 #include "base/bytes.h"
 #include "base/counted.h"
 #include "client/core/witness.h"
+#include "model/cluster/counter_names.h"
 #include "model/cluster/election_times.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "rkv/admin/paxos_progress.h"
 #include "rkv/io/output.h"
 
@@ -286,16 +287,12 @@ std::string describe_size(const std::vector<StatusRow>& rows) {
 
 // Empty while all data is in memory.
 std::string describe_caches(const std::vector<StatusRow>& rows) {
-  constexpr std::uint64_t kQuickSizeMax = std::uint64_t{256} << 20;
   std::string text;
-  bool starts_slowly = false;
   for (const StatusRow& row : rows) {
     if (!row.status.ok()) continue;
     const auto counter = [&row](const char* name) {
       return counter_of(row.status.value(), name).value_or(0);
     };
-    starts_slowly |= counter(kSizeCounter) > kQuickSizeMax && counter("leases") > 0 &&
-                     (counter(kLevelCounter) & kFeatureLarge) == 0;
     const std::uint64_t misses = counter(kCacheMissesCounter);
     if (misses == 0) continue;
     text +=
@@ -303,10 +300,7 @@ std::string describe_caches(const std::vector<StatusRow>& rows) {
                     row.replica.id.value, size_text(counter(kCacheCounter)), counted(misses, "key"),
                     counter(kCacheMissTimeCounter) * 1000 / misses);
   }
-  if (!starts_slowly) return text;
-  return text +
-         "each start reads all data, because there are leases. 'rkv limit none' ends that, and the "
-         "way back to 0.2.0\n";
+  return text;
 }
 
 // A leader stays however slow its links are. Empty unless another voter is much nearer to a quorum.
@@ -332,11 +326,6 @@ std::string describe_far_leader(const std::vector<StatusRow>& rows) {
 std::string describe_below(const std::vector<StatusRow>& rows) {
   return describe_in_doubt(rows) + describe_down_peers(rows) + describe_problems(rows) +
          describe_size(rows) + describe_caches(rows) + describe_far_leader(rows);
-}
-
-// A server without the counter is 0.1.0.
-Features features_of(const client::ReplicaStatus& status) {
-  return counter_of(status, kFeaturesCounter).value_or(0);
 }
 
 }  // namespace
@@ -411,39 +400,20 @@ std::string describe_history(const std::vector<StatusRow>& rows) {
                      short_duration(milliseconds(static_cast<std::int64_t>(age_ms))), oldest);
 }
 
-std::string describe_features(const std::vector<StatusRow>& rows) {
-  std::map<std::pair<std::string, Features>, std::vector<std::uint32_t>> releases;
-  Features common = ~Features{0};
+std::string describe_releases(const std::vector<StatusRow>& rows) {
+  std::map<std::string, std::vector<std::uint32_t>> ids_by_words;
   for (const StatusRow& row : rows) {
-    const Features features = row.status.ok() ? features_of(row.status.value()) : 0;
-    common &= features;
-    if (row.status.ok())
-      releases[{row.status.value().software, features}].push_back(row.replica.id.value);
+    if (!row.status.ok()) continue;
+    std::string words = "release " + printable(row.status.value().software);
+    if (const auto level = counter_of(row.status.value(), kLevelCounter)) {
+      words += *level >= kLevel060 ? ", at the level of 0.6.0" : ", below the level of 0.6.0";
+    }
+    ids_by_words[words].push_back(row.replica.id.value);
   }
   std::string text;
-  for (const auto& [release, ids] : releases) {
-    text += fmt::format("features of replica{} {} (version {}): {}\n", ids.size() == 1 ? "" : "s",
-                        fmt::join(ids, ", "), printable(release.first),
-                        names_of_features(release.second));
-  }
-  return releases.empty() ? text : text + "features of all: " + names_of_features(common) + "\n";
-}
-
-std::string describe_way_back(const std::vector<StatusRow>& rows) {
-  std::map<Features, std::vector<std::uint32_t>> levels;
-  for (const StatusRow& row : rows) {
-    const auto level =
-        row.status.ok() ? counter_of(row.status.value(), kLevelCounter) : std::nullopt;
-    if (level) levels[*level].push_back(row.replica.id.value);
-  }
-  std::string text;
-  for (const auto& [level, ids] : levels) {
-    text += fmt::format(
-        "way back of replica{} {}: {}\n", ids.size() == 1 ? "" : "s", fmt::join(ids, ", "),
-        level == 0 ? "open to 0.2.0 and to the second 0.1.0"
-        : (level & kFeatureLarge) != 0
-            ? "closed to 0.2.0, since the cluster has the higher limits; open to 0.3.0"
-            : "open to 0.2.0; closed to 0.1.0 by a lease or a compaction");
+  for (const auto& [words, ids] : ids_by_words) {
+    text +=
+        fmt::format("replica{} {}: {}\n", ids.size() == 1 ? "" : "s", fmt::join(ids, ", "), words);
   }
   return text;
 }

@@ -30,12 +30,9 @@ std::string without_repeated_advice(std::string line, const std::vector<StatusRo
 // "down" or "refused", as this replica sees that member; else empty.
 std::string_view trouble_of_peer(const client::ReplicaStatus& witness, ReplicaId id);
 
-// How far the longest history reaches back. Empty if no replica of 0.4.0 or later has one.
+// How far the longest history reaches back. Empty if no replica has one.
 std::string describe_history(const std::vector<StatusRow>& rows);
-// A line for each release that the replicas run, with its features, and one with the features that
-// the cluster can use.
-std::string describe_features(const std::vector<StatusRow>& rows);
-// To which releases the replicas can go back; empty if none tells.
-std::string describe_way_back(const std::vector<StatusRow>& rows);
+// A line for each release that the replicas run, which says whether they can go back to 0.5.0.
+std::string describe_releases(const std::vector<StatusRow>& rows);
 
 }  // namespace rkv::cli

@@ -26,7 +26,7 @@ Json identity_json(const client::Identity& identity) {
   }
   Json json;
   json["server"] = identity.server;
-  json["address"] = identity.address.empty() ? Json() : Json(identity.address);
+  json["address"] = identity.address;
   json["tls"] = identity.uses_tls;
   json["certificate"] = identity.has_certificate;
   json["names"] = identity.names;
@@ -75,8 +75,8 @@ ExitStatus run_whoami(const Options& options, Session& session) {
     write_output(to_text(identity_json(identity)));
   } else {
     write_output(fmt::format("server   {}\naddress  {}\nnames    {}\n{}", identity.server,
-                             identity.address.empty() ? "not known" : identity.address,
-                             describe_proof(identity), describe_rights(identity)));
+                             identity.address, describe_proof(identity),
+                             describe_rights(identity)));
   }
   return kExitOk;
 }

@@ -17,7 +17,7 @@
 #include "client/core/cluster_verdict.h"
 #include "client/status/status_query.h"
 #include "formats/dump/dump_format.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 #include "rkv/bulk/backup.h"
 #include "rkv/bulk/backup_folder.h"
 #include "rkv/bulk/dump_file.h"
@@ -112,39 +112,18 @@ Status Dump::begin() {
   header_["replication"] = status.value().replication;
   add_range(header_, options_);
   call_.wants_leases = is_one_revision_;
-  const Features level = counter_of(status.value(), kLevelCounter).value_or(0);
-  const bool is_large = (level & kFeatureLarge) != 0;
-  // A past state may have leases that have ended.
-  if (is_large || (options_.at && (level & kFeatureLeases) != 0)) {
-    header_["rkv_dump"] = is_large ? kDumpVersionLarge : kDumpVersionWithLeases;
-    return Status();
-  }
-  const auto& counters = status.value().counters;
-  const auto has_leases = [](const auto& each) {
-    return each.first == "leases" && each.second > 0;
-  };
-  if (std::ranges::none_of(counters, has_leases)) return Status();
-  const Result<bool> are_in = leases_.are_in(query_.range);
-  if (are_in.ok() && are_in.value()) header_["rkv_dump"] = kDumpVersionWithLeases;
-  return are_in.status();
+  return Status();
 }
 
 Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
   std::string lines;
-  const bool has_lease =
-      std::ranges::any_of(page.entries, [](const auto& each) { return each.entry.lease != 0; });
   if (!has_begun_) {
-    if (has_lease && !header_.contains("rkv_dump")) header_["rkv_dump"] = kDumpVersionWithLeases;
     header_["revision"] = is_one_revision_ ? Json(page.position) : Json();
     hash_.set_header(header_);
     lines = dump_header(header_);
     has_begun_ = true;
   }
-  if (has_lease && !hash_.has_leases()) {
-    return Status::internal(
-        "a key got a lease just when the dump began: run it again, without --resume");
-  }
-  leases_.read_ahead(page.entries, counter_of(described_, kFeaturesCounter).value_or(0));
+  leases_.read_ahead(page.entries);
   for (const auto& [key, entry] : page.entries) {
     const Result<DumpLease> lease = leases_.find(entry.lease);
     if (!lease.ok()) return lease.status();
@@ -156,8 +135,7 @@ Result<std::string> Dump::lines_of(const client::PageOutcome& page) {
 
 // After a failure, the replica makes the pages, or says why it cannot.
 void Dump::read_past() {
-  const Features features = counter_of(described_, kFeaturesCounter).value_or(0);
-  if (query_.revision == 0 || !is_one_revision_ || (features & kFeatureReplaced) == 0) return;
+  if (query_.revision == 0 || !is_one_revision_) return;
   const std::uint64_t state_bytes = counter_of(described_, kSizeCounter).value_or(0);
   const Status status = past_.emplace(client_, query_, call_, state_bytes).read_history();
   if (status.code() == StatusCode::kInternal) {
@@ -229,6 +207,10 @@ Status Dump::go_on_with(DumpFile& file, const DumpCheckpoint& checkpoint) {
     return Status::invalid(fmt::format("{} is a dump of {}, not of {}",
                                        printable(file.part_path(), 300), checkpoint.range,
                                        describe_range(options_)));
+  }
+  if (!hash_.has_leases()) {
+    return Status::invalid(printable(file.part_path(), 300) +
+                           " was begun in an older format: run the dump again without --resume");
   }
   has_begun_ = true;
   query_.token = checkpoint.token;

@@ -9,54 +9,24 @@
 
 #include "base/counted.h"
 #include "base/json.h"
-#include "client/recipes/listing.h"
 #include "model/kv/lease.h"
 
 namespace rkv::cli {
 
-client::LeasesOutcome DumpedLeases::read_many(const client::LeaseQuery& query) {
-  client::LeasesOutcome many = client_.read_leases(query, options_);
-  if (!many.status.ok()) return many;
-  for (const client::LeaseId id : query.ids) ttls_ms_[id] = kv::kTtlMsMin;
-  for (const kv::LeaseState& each : many.page.leases) {
-    ttls_ms_[each.id] = static_cast<std::uint64_t>(each.ttl.ms());
-  }
-  return many;
-}
-
-// An older server gives an admin the list of all leases, and that is read once.
-void DumpedLeases::read_ahead(const std::vector<client::RangeEntry>& page, Features features) {
+void DumpedLeases::read_ahead(const std::vector<client::RangeEntry>& page) {
   std::set<client::LeaseId> ids;
   for (const auto& [key, entry] : page) {
     if (entry.lease != 0 && !ttls_ms_.contains(entry.lease)) ids.insert(entry.lease);
   }
-  if (ids.size() < 2 || !std::exchange(reads_ahead_, false)) return;
-  if ((features & kFeatureManyTtls) == 0) {
-    read_many({.all = true});
-    return;
+  if (ids.size() < 2 || !reads_ahead_) return;
+  const client::LeasesOutcome many =
+      client_.read_leases({.is_ttl_only = true, .ids = {ids.begin(), ids.end()}}, options_);
+  reads_ahead_ = many.status.code() != StatusCode::kDenied;
+  if (!many.status.ok()) return;
+  for (const client::LeaseId id : ids) ttls_ms_[id] = kv::kTtlMsMin;
+  for (const kv::LeaseState& each : many.page.leases) {
+    ttls_ms_[each.id] = static_cast<std::uint64_t>(each.ttl.ms());
   }
-  const Status status = read_many({.is_ttl_only = true, .ids = {ids.begin(), ids.end()}}).status;
-  reads_ahead_ = status.code() != StatusCode::kDenied;
-}
-
-Result<bool> DumpedLeases::are_in(const client::Range& range) {
-  const client::LeasesOutcome all = read_many({.all = true});
-  // Only an admin may list the leases. Others find them at their keys.
-  const bool is_denied = all.status.code() == StatusCode::kDenied;
-  if (!all.status.ok() && !is_denied) return all.status;
-  asks_for_ttls_ = is_denied && range == client::Range();
-  const bool has_keys =
-      std::ranges::any_of(all.page.leases, [](auto& each) { return each.keys > 0; });
-  if (!is_denied && (!has_keys || range == client::Range())) return has_keys;
-  client::ListingOptions options;
-  options.keys_only = true;
-  options.call = options_;
-  options.call.wants_leases = true;
-  client::Listing listing(client_, range, options);
-  while (listing.next()) {
-    if (listing.entry().entry.lease != 0) return true;
-  }
-  return listing.status().ok() ? Result<bool>(false) : listing.status();
 }
 
 // A client may read its own leases. With the right to read all keys, it gets the TTL of any lease.

@@ -11,7 +11,6 @@
 #include "client/core/client.h"
 #include "client/recipes/loader.h"
 #include "formats/dump/dump_format.h"
-#include "model/cluster/features.h"
 
 namespace rkv::cli {
 
@@ -22,17 +21,14 @@ class DumpedLeases {
   DumpedLeases(client::Client& client, const client::CallOptions& options)
       : client_(client), options_(options) {}
 
-  // Whether a key of the range has a lease now. Reads the times to live of all leases too.
-  Result<bool> are_in(const client::Range& range);
-  // Reads the times to live for a page in one call, if the client's rights and the server's
-  // `features` allow that. Else find() makes a call for each lease.
-  void read_ahead(const std::vector<client::RangeEntry>& page, Features features);
+  // Reads the times to live for a page in one call, if the client's rights allow that. Else find()
+  // makes a call for each lease.
+  void read_ahead(const std::vector<client::RangeEntry>& page);
   // A lease that has ended since the revision of the dump gets the shortest time to live.
   Result<DumpLease> find(client::LeaseId id);
 
  private:
   client::LeasesOutcome read(client::LeaseId id);
-  client::LeasesOutcome read_many(const client::LeaseQuery& query);
 
   client::Client& client_;
   const client::CallOptions options_;

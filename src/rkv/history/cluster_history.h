@@ -21,7 +21,7 @@ namespace rkv::cli {
 // Every function blocks.
 class ClusterHistory {
  public:
-  // kInvalid without paxos or TCP. kUnavailable if no replica of 0.4.0 or later serves.
+  // kInvalid without paxos or TCP. kUnavailable if no replica serves.
   static Result<ClusterHistory> open(const Options& options, Session& session);
 
   // It knows all replicas, and retries for its whole timeout.

@@ -8,7 +8,6 @@
 #include "base/counted.h"
 #include "client/core/cluster_verdict.h"
 #include "client/recipes/listing.h"
-#include "model/cluster/features.h"
 #include "rkv/history/undo_words.h"
 #include "rkv/io/output.h"
 #include "rkv/io/question.h"
@@ -17,8 +16,6 @@
 namespace rkv::cli {
 namespace {
 
-// Release 0.4.0 does not tell the room of its history. This is its default.
-constexpr std::uint64_t kUsualHistoryBytes = std::uint64_t{4} << 30;
 // A delete should leave half of the history to the writes that come before its undo.
 constexpr std::uint64_t kPartOfHistory = 2;
 
@@ -42,16 +39,14 @@ Status DeleteGuard::look(const client::Range& keys) {
   const client::CallOptions call = options_.call();
   const Result<client::ReplicaStatus> status = client_.call(client::AskStatus(), call);
   if (!status.ok()) return only_if_unserved(status.status());
-  const Features features = counter_of(status.value(), kFeaturesCounter).value_or(0);
-  if (!status.value().paxos || (features & kFeatureUndo) == 0) return {};
-  const bool tells_room = (features & kFeatureRoom) != 0;
+  if (!status.value().paxos) return {};
   const client::TimesOutcome times =
-      client_.call(client::AskTimes{{}, {kv::TimeQuery::kNoSpans}, tells_room}, call);
+      client_.call(client::AskTimes{{}, {kv::TimeQuery::kNoSpans}, true}, call);
   if (!times.status.ok()) return only_if_unserved(times.status);
   const Result<client::Identity> caller = client_.call(client::Whoami(), call);
   if (!caller.ok()) return only_if_unserved(caller.status());
   if (!readable_around(keys, caller.value())) return {};
-  room_bytes_ = times.page.room_bytes.value_or(kUsualHistoryBytes);
+  room_bytes_ = times.page.room_bytes.value_or(0);
   fits_ = room_bytes_ > 0;
   next_ = times.position + 1;
   return {};

@@ -19,7 +19,7 @@ class PastPages {
   PastPages(client::Client& client, client::RangeQuery query, const client::CallOptions& call,
             std::uint64_t state_bytes);
 
-  // Call it first. It needs kFeatureReplaced. kInternal: see Spool.
+  // Call it first. kInternal: see Spool.
   Status read_history();
   // As ReadPage. Entries have their values and leases alone, and `next` is no token.
   client::PageOutcome next_page();

@@ -22,7 +22,7 @@ struct Revisions {
 struct ReviewFilter {
   bool only_deletes = false;
   Position values_below = 0;    // see kv::Review
-  bool is_of_replaced = false;  // the same; needs kFeatureReplaced
+  bool is_of_replaced = false;  // the same
 };
 using ChangeVisitor = FunctionRef<Status(client::Event& change)>;
 

@@ -19,7 +19,7 @@ namespace rkv::cli {
 class UndoPlan {
  public:
   struct Summary {
-    Lineage lineage;  // release 0.4.0 tells only the id of its cluster
+    Lineage lineage;
     Revisions revisions;
     Position present = 0;  // the keys were judged as of this revision, or a later one
     std::vector<client::Range> ranges;

@@ -26,7 +26,8 @@
 #include "client/core/cluster_verdict.h"
 #include "formats/backup/backup_file.h"
 #include "model/cluster/cluster.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
+#include "model/cluster/release.h"
 #include "os/posix/first_revision.h"
 #include "rkv/admin/replica_survey.h"
 #include "rkv/bulk/backup.h"
@@ -131,7 +132,7 @@ Status RestoreCommand::check_versions() {
   if (file_->versions_hash().empty()) return {};
   const auto status = client_.call(client::AskStatus(), {.timeout = options_.timeout});
   if (!status.ok()) return status.status();
-  if ((counter_of(status.value(), kClusterFeaturesCounter).value_or(0) & kFeatureVersions) != 0) {
+  if (counter_of(status.value(), kClusterFeaturesCounter) >= kRelease060) {
     return {};
   }
   file_->forget_versions();

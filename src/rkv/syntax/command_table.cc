@@ -253,8 +253,7 @@ rkv trace --for 10s
                 R"(The size counts keys and values, and 64 bytes for each key and lease. At the
 limit, a write that adds a key or a lease is refused with exit status 6. Deletes
 always pass, and free their room at once. SIZE takes K, M, G or T, as powers of
-1024. Setting it needs replication paxos, and the right admin. After that, no
-release before 0.3.0 can run a replica of this cluster.
+1024. Setting it needs replication paxos, and the right admin.
 )",
                 R"(rkv limit
 rkv limit 50G

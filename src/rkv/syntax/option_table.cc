@@ -269,7 +269,7 @@ constexpr auto kOptionTable = std::to_array<OptionSpec>({
      "continue where an earlier run with it was interrupted"},
     {"all", '\0', "", "", "del", true, take_flag<&Options::all>, "every key"},
     {"all", '\0', "", "", "status", true, take_flag<&Options::all>,
-     "more columns, the history, features, and the way back"},
+     "more columns, the history, releases and levels"},
     {"events", '\0', "", "", "status", true, take_flag<&Options::events>,
      "what has happened lately: elections, failures, changes"},
     {"format", '\0', "tsv|csv|env|properties|json|get|consul|etcd", "", "load", true,

@@ -119,8 +119,6 @@ void match_tries(std::vector<TracedTry>& tries, std::vector<OrderedStep>& steps)
     const auto reply = it.call ? replies.find(*it.call) : replies.end();
     if (reply == replies.end()) continue;
     it.reply = reply->second;
-    // Release 0.4.0 says "ok" there.
-    if (it.has_failed_condition) steps[reply->second].text = kConditionFailed;
   }
   const Duration move = move_into(tries, steps);
   for (OrderedStep& step : steps) step.time = step.time + move;

@@ -27,17 +27,6 @@ const char* name_of_coordination(kv::Command::Kind kind) {
   }
 }
 
-// Whether a command fails in every state that has no lease.
-bool fails_without_lease(const kv::Command& command) {
-  const kv::Transaction* const transaction = command.transaction.get();
-  if (transaction == nullptr) {
-    return command.kind == kv::Command::Kind::kRenew || command.kind == kv::Command::Kind::kRevoke;
-  }
-  const auto has_lease = [](const kv::Step& step) { return step.lease != 0; };
-  return std::ranges::any_of(transaction->then, has_lease) &&
-         (transaction->compares.empty() || std::ranges::any_of(transaction->otherwise, has_lease));
-}
-
 }  // namespace
 
 void CoordinationRequests::serve(replica::Manager& manager, LevelGate& gate) {
@@ -84,7 +73,7 @@ void CoordinationRequests::coordinate(const Caller& caller, kv::Command command,
     log_foreign_lease(caller, command.kind, named);
   }
   if (command.kind != kRevoke || !authorizer.has_rules() || authorizer.is_admin(caller)) {
-    return pass_gate(caller, std::move(command), named, std::move(debug_line), std::move(done));
+    return submit(caller, std::move(command), std::move(debug_line), std::move(done));
   }
   manager_->when_readable({}, [this, kept = KeptCaller(caller), named, command = std::move(command),
                                debug_line = std::move(debug_line),
@@ -93,8 +82,7 @@ void CoordinationRequests::coordinate(const Caller& caller, kv::Command command,
         current.ok() ? check_lease(kept.get(), "LEASE_REVOKE", access::Right::kWrite, named)
                      : current;
     if (status.ok())
-      return pass_gate(kept.get(), std::move(command), named, std::move(debug_line),
-                       std::move(done));
+      return submit(kept.get(), std::move(command), std::move(debug_line), std::move(done));
     context_.debug.end(debug_line, status);
     done(status, {});
   });
@@ -116,24 +104,12 @@ Status CoordinationRequests::check_lease(const Caller& caller, const char* proce
   return status.ok() ? status : context_.audit.denied(caller.address, std::move(status));
 }
 
-// Before the level is raised there is no lease, so a call that needs one need not raise it.
-void CoordinationRequests::pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named,
-                                     DebugLog::Line debug_line, Coordinated done) {
-  const bool may_raise = !fails_without_lease(command);
-  gate_->pass(
-      kFeatureLeases, may_raise,
-      [this, kept = KeptCaller(caller), named, command = std::move(command),
-       debug_line = std::move(debug_line), done = std::move(done)](const Status& passed) mutable {
-        if (!passed.ok()) {
-          context_.debug.end(debug_line, passed);
-          return done(passed.code() == StatusCode::kNotFound ? kv::no_such_lease(named) : passed,
-                      {});
-        }
-        writer_.submit(kept.get(), command, 0, std::move(debug_line),
-                       [done = std::move(done)](const Status& status,
-                                                const replica::WriteResult& write) mutable {
-                         done(status, write.applied);
-                       });
+void CoordinationRequests::submit(const Caller& caller, kv::Command command,
+                                  DebugLog::Line debug_line, Coordinated done) {
+  writer_.submit(
+      caller, command, 0, std::move(debug_line),
+      [done = std::move(done)](const Status& status, const replica::WriteResult& write) mutable {
+        done(status, write.applied);
       });
 }
 
@@ -189,21 +165,12 @@ void CoordinationRequests::limit(const Caller& caller, const Limit& request, Lim
   Status valid = check_served("a limit of size");
   if (valid.ok()) valid = context_.rules.check(command);
   if (!valid.ok()) return done(valid);
-  gate_->pass(kFeatureLarge, true,
-              [this, kept = KeptCaller(caller), command,
-               done = std::move(done)](const Status& passed) mutable {
-                if (passed.cause() == Cause::kOlderRelease) {
-                  return done(Status::invalid(passed.reason()));
-                }
-                if (!passed.ok()) return done(passed);
-                writer_.propose(
-                    kept.get(), command, 0, nullptr,
-                    [bytes = command.size_limit, done = std::move(done)](
-                        const Status& status, const replica::WriteResult& write) mutable {
-                      if (!status.ok()) return done(status);
-                      done(DataSize{write.applied.version, bytes, write.applied.position});
-                    });
-              });
+  submit(caller, std::move(command), nullptr,
+         [bytes = *request.bytes, done = std::move(done)](const Status& status,
+                                                          const kv::Applied& applied) mutable {
+           if (!status.ok()) return done(status);
+           done(DataSize{applied.version, bytes, applied.position});
+         });
 }
 
 void CoordinationRequests::read_size(LimitDone done) {

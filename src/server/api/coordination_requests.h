@@ -27,7 +27,6 @@ class CoordinationRequests {
   // These two are null if the requests are not served.
   replica::Manager* manager() const { return manager_; }
   LevelGate* gate() const { return gate_; }
-  Features level() const { return gate_ == nullptr ? 0 : gate_->level(); }
 
   // A grant, renewal, revoke or compaction, or a transaction that writes and uses leases.
   using Coordinated =
@@ -50,8 +49,8 @@ class CoordinationRequests {
   Status check_lease(const Caller& caller, const char* procedure,
                      std::optional<access::Right> right, kv::LeaseId id);
   void log_foreign_lease(const Caller& caller, kv::Command::Kind kind, kv::LeaseId id);
-  void pass_gate(const Caller& caller, kv::Command command, kv::LeaseId named,
-                 DebugLog::Line debug_line, Coordinated done);
+  void submit(const Caller& caller, kv::Command command, DebugLog::Line debug_line,
+              Coordinated done);
   void read_size(LimitDone done);
 
   Context& context_;

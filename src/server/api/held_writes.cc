@@ -8,7 +8,7 @@ namespace rkv::api {
 // A lease must not end because others write much, so a renewal never waits here.
 bool HeldWrites::must_hold(const kv::Command& command) const {
   if (command.kind == kv::Command::Kind::kRenew) return false;
-  if (!held_.empty() || gate_.is_founding()) return true;
+  if (!held_.empty()) return true;
   if (command.transaction == nullptr || store_.knows_all_keys()) return false;
   return std::ranges::any_of(kv::keys_of_values(*command.transaction),
                              [this](const std::string& key) { return !store_.find(key).is_known; });
@@ -38,9 +38,7 @@ void HeldWrites::release() {
   if (std::exchange(is_releasing_, true)) return;
   while (!is_waiting_ && !held_.empty()) {
     is_waiting_ = true;
-    gate_.after_founding([this] {
-      store_.load({std::move(held_.front().keys), 0, true}, [this] { release_first(); });
-    });
+    store_.load({std::move(held_.front().keys), 0, true}, [this] { release_first(); });
   }
   is_releasing_ = false;
 }

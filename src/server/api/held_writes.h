@@ -8,21 +8,20 @@
 
 #include "base/status.h"
 #include "model/kv/command.h"
-#include "server/api/level_gate.h"
 #include "store/cache/store.h"
 
 namespace rkv::api {
 
 // The writes that cannot be checked yet. The guards of a transaction need the sizes of the values
-// that it reads, and the cache may lack them. The first writes of a new cluster wait for its level.
-// Later writes wait behind these, and so keep their order. For the loop's thread.
+// that it reads, and the cache may lack them. Later writes wait behind these, and so keep their
+// order. For the loop's thread.
 class HeldWrites {
  public:
   // While the held writes need this many keys from disk, further such writes are refused.
   static constexpr std::size_t kUnknownKeysMax = 1024;
 
-  // Both must outlive the object, and run no callback after its end.
-  HeldWrites(kv::Store& store, LevelGate& gate) : store_(store), gate_(gate) {}
+  // `store` must outlive the object, and run no callback after its end.
+  explicit HeldWrites(kv::Store& store) : store_(store) {}
 
   bool must_hold(const kv::Command& command) const;
   // `go` runs once: with kBusy, or with success while the store knows those sizes.
@@ -40,10 +39,9 @@ class HeldWrites {
   void release_first();
 
   kv::Store& store_;
-  LevelGate& gate_;
   std::deque<Held> held_;  // bounded by the calls that the server takes
   std::size_t unknown_keys_ = 0;
-  bool is_waiting_ = false;    // for the level or the keys of the first one
+  bool is_waiting_ = false;    // for the keys of the first one
   bool is_releasing_ = false;  // release() is on the stack
 };
 

@@ -39,12 +39,13 @@ void Requests::try_read(std::move_only_function<void(const Status&)> done) {
 
 void Requests::try_health(const Caller& caller, bool writes,
                           std::move_only_function<void(const Status&)> done) {
-  // A script that has waited for health may stop a replica next, and the level needs all of them.
-  if (LevelGate* const gate = coordination_.gate(); gate != nullptr && gate->is_founding()) {
-    return gate->after_founding(
-        [this, kept = KeptCaller(caller), writes, done = std::move(done)]() mutable {
-          try_health(kept.get(), writes, std::move(done));
-        });
+  // A script that has waited for health may stop a replica next, and a new cluster needs all
+  // of them to begin with the highest level.
+  if (LevelGate* const gate = coordination_.gate(); gate != nullptr && !gate->has(kLevel050)) {
+    return gate->pass(kLevel050, [this, kept = KeptCaller(caller), writes,
+                                  done = std::move(done)](const Status& status) mutable {
+      status.ok() ? try_health(kept.get(), writes, std::move(done)) : done(status);
+    });
   }
   auto ended = [done = std::move(done)](const Status& status, const auto&... /*result*/) mutable {
     done(status.code() == StatusCode::kNotFound ? Status() : status);

@@ -3,43 +3,16 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <cstddef>
-#include <map>
 #include <string_view>
-#include <vector>
 
 #include "model/cluster/reasons.h"
-#include "store/machine/evaluation.h"
 #include "store/machine/lease_evaluation.h"
 
 namespace rkv::api {
-namespace {
-
-// Whether these steps would probably make a value or a result that is over kPlainBounds.
-bool outgrow_plain_bounds(const std::vector<kv::Step>& steps, const kv::Store& store) {
-  std::map<std::string_view, std::size_t> written;
-  std::size_t results = 0;
-  for (const kv::Step& step : steps) {
-    const auto found = written.find(step.key);
-    const bool needs_size = step.wants_entry || step.kind == kv::Step::Kind::kAppend;
-    const std::size_t size = !needs_size              ? 0
-                             : found != written.end() ? found->second
-                                                      : store.value_size(step.key);
-    results += kv::kStepResultOverhead + (step.wants_entry ? size : 0);
-    if (step.kind == kv::Step::Kind::kAppend) {
-      if (size + step.value.size() > kValueSizeMax) return true;
-      written[step.key] = size + step.value.size();
-    } else if (step.kind != kv::Step::Kind::kGet && steps.size() > 1) {
-      written[step.key] = step.value.size();
-    }
-  }
-  return results > kStepsResultSizeMax;
-}
-
-}  // namespace
 
 void Writer::use_levels(kv::Store& store, LevelGate& gate) {
   gate_ = &gate;
-  held_.emplace(store, gate);
+  held_.emplace(store);
 }
 
 void Writer::hold(const Caller& caller, kv::Command command, DebugLog::Line debug_line,
@@ -48,46 +21,23 @@ void Writer::hold(const Caller& caller, kv::Command command, DebugLog::Line debu
   held_->hold(transaction, [this, kept = KeptCaller(caller), command = std::move(command),
                             debug_line = std::move(debug_line),
                             done = std::move(done)](const Status& status) mutable {
-    if (!status.ok()) {
-      context_.debug.end(debug_line, status);
-      done(status, {});
-    } else if (must_raise_level(kept.get(), command)) {
-      submit_at_level(kept.get(), std::move(command), std::move(debug_line), std::move(done));
-    } else {
-      propose(kept.get(), command, 0, std::move(debug_line), std::move(done));
-    }
+    if (status.ok()) return propose(kept.get(), command, 0, std::move(debug_line), std::move(done));
+    context_.debug.end(debug_line, status);
+    done(status, {});
   });
 }
 
-bool Writer::must_raise_level(const Caller& caller, kv::Command& command) const {
-  if (!caller.takes_large || gate_ == nullptr || kv::is_lease_command(command)) return false;
-  command.is_large = gate_->is_raised(kFeatureLarge);
-  if (command.is_large) return false;
-  if (!kv::validate_bounds(command, kPlainBounds).ok()) return true;
-  const kv::Transaction* const transaction = command.transaction.get();
-  return transaction != nullptr &&
-         (outgrow_plain_bounds(transaction->then, *context_.backend.store()) ||
-          outgrow_plain_bounds(transaction->otherwise, *context_.backend.store()));
-}
-
-// A command that only may outgrow kPlainBounds goes on without the level, as it did in 0.2.0.
-void Writer::submit_at_level(const Caller& caller, kv::Command command, DebugLog::Line debug_line,
-                             Submitted done) {
-  gate_->pass(
-      kFeatureLarge, true,
-      [this, kept = KeptCaller(caller), command = std::move(command),
-       debug_line = std::move(debug_line), done = std::move(done)](const Status& passed) mutable {
-        command.is_large = passed.ok();
-        const Status plain = kv::validate_bounds(command, kPlainBounds);
-        if (passed.ok() || plain.ok()) {
-          return propose(kept.get(), command, 0, std::move(debug_line), std::move(done));
-        }
-        const Status refusal(
-            passed.cause() == Cause::kOlderRelease ? StatusCode::kOverLimit : passed.code(),
-            plain.reason() + " for now: " + passed.reason());
-        context_.debug.end(debug_line, refusal);
-        done(refusal, {});
-      });
+void Writer::await_level(const Caller& caller, kv::Command command, DebugLog::Line debug_line,
+                         Submitted done) {
+  gate_->pass(kLevel050, [this, kept = KeptCaller(caller), command = std::move(command),
+                          debug_line = std::move(debug_line),
+                          done = std::move(done)](const Status& status) mutable {
+    if (status.ok()) return submit(kept.get(), command, 0, std::move(debug_line), std::move(done));
+    writes_.begin(context_.loop.now());
+    note_write(kind_of(command), status);
+    context_.debug.end(debug_line, status);
+    done(status, {});
+  });
 }
 
 Status Writer::check_memory(const kv::Command& command) const {

@@ -13,28 +13,24 @@
 #include "server/api/result_shares.h"
 #include "server/api/result_sizes.h"
 #include "server/api/write_watch.h"
+#include "store/machine/lease_evaluation.h"
 
 namespace rkv::api {
 
-// Takes each write that has passed the rules to the backend. On the way a write may wait for its
-// keys or for the level, and needs room in memory and in its caller's share. For the loop's thread.
+// Takes each write that has passed the rules to the backend. On the way a write may wait for the
+// level or for its keys, and needs room in memory and in its caller's share. For the loop's thread.
 //
 // `done(const Status&, const replica::WriteResult&)` runs as in requests.h.
 class Writer {
  public:
   explicit Writer(Context& context) : context_(context) {}
-  // Under paxos: from now on, writes may be held and may raise the level. Both must outlive the
-  // object.
+  // Under paxos: from now on, writes may have to wait. Both must outlive the object.
   void use_levels(kv::Store& store, LevelGate& gate);
 
-  // Proposes a command. First it may wait among the held writes, and then for the level.
+  // Proposes a command. First it may wait for the level, and then among the held writes.
   template <typename Done>
   void submit(const Caller& caller, kv::Command& command, Position seen, DebugLog::Line debug_line,
               Done done);
-  // Proposes a command at once.
-  template <typename Done>
-  void propose(const Caller& caller, const kv::Command& command, Position seen,
-               DebugLog::Line debug_line, Done done);
 
   // How the writes of clients have ended.
   const WriteWatch& writes() const { return writes_; }
@@ -46,10 +42,11 @@ class Writer {
   using Submitted =
       std::move_only_function<void(const Status& status, const replica::WriteResult& write)>;
   void hold(const Caller& caller, kv::Command command, DebugLog::Line debug_line, Submitted done);
-  // Sets Command::is_large. True if the command needs that, and the cluster lacks the level.
-  bool must_raise_level(const Caller& caller, kv::Command& command) const;
-  void submit_at_level(const Caller& caller, kv::Command command, DebugLog::Line debug_line,
-                       Submitted done);
+  void await_level(const Caller& caller, kv::Command command, DebugLog::Line debug_line,
+                   Submitted done);
+  template <typename Done>
+  void propose(const Caller& caller, const kv::Command& command, Position seen,
+               DebugLog::Line debug_line, Done done);
   // Whether the memory has room for what the command adds. kUnavailable or kOverLimit.
   Status check_memory(const kv::Command& command) const;
   // Fails as check_memory(), or with kBusy: see ResultShares.
@@ -69,10 +66,11 @@ class Writer {
 template <typename Done>
 void Writer::submit(const Caller& caller, kv::Command& command, Position seen,
                     DebugLog::Line debug_line, Done done) {
-  if (held_ && held_->must_hold(command)) {
+  command.is_large = gate_ != nullptr && caller.takes_large && !kv::is_lease_command(command);
+  if (gate_ != nullptr && !gate_->has(kLevel050)) {
+    await_level(caller, std::move(command), std::move(debug_line), std::move(done));
+  } else if (held_ && held_->must_hold(command)) {
     hold(caller, std::move(command), std::move(debug_line), std::move(done));
-  } else if (must_raise_level(caller, command)) {
-    submit_at_level(caller, std::move(command), std::move(debug_line), std::move(done));
   } else {
     propose(caller, command, seen, std::move(debug_line), std::move(done));
   }

@@ -30,13 +30,9 @@ Status note_origin(const DataOptions& options, ReplicaFiles& files) {
   const bool is_init = options.place && !options.place->joined;
   Status status = options.join.empty() ? Status() : note_given_cluster(options, files);
   if (status.ok() && is_init) status = store.put_metadata(kInitKey, "yes");
-  if (!status.ok()) return status;
-  if (!options.join.empty() && !is_init) {
-    const MembersAt joined = options.place ? options.place->joined->members : MembersAt();
-    return store.put_metadata(kJoinedKey, xdr::encode(joined));
-  }
-  if (!files.has_common_log() || RKV_FAILPOINT_FAILS(members_before_founding)) return {};
-  return store.put_metadata(kFounderKey, "yes");
+  if (!status.ok() || options.join.empty() || is_init) return status;
+  const MembersAt joined = options.place ? options.place->joined->members : MembersAt();
+  return store.put_metadata(kJoinedKey, xdr::encode(joined));
 }
 
 admission::Record first_record(const Identity& identity) {

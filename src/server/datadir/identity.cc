@@ -110,9 +110,8 @@ Result<Identity> Identity::decode(std::string_view bytes) {
     identity.level = reader.read_uint64();
     format = reader.read_uint32();
   }
-  if ((identity.level & ~kOwnFeatures) != 0) {
-    return Status::internal("its cluster uses features that this version lacks (" +
-                            names_of_features(identity.level & ~kOwnFeatures) + "): upgrade rkvd");
+  if (identity.level > kOwnRelease) {
+    return Status::internal("its cluster has the level of a later release: upgrade rkvd");
   }
   if (format == kFormatRecovering) {
     identity.recovering_to = reader.read_uint64();

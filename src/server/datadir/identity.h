@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "model/cluster/cluster.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "model/restore/messages.h"
 #include "replication/admission/disk_record.h"
 #include "server/datadir/data_options.h"
@@ -21,20 +21,19 @@ struct Identity {
   ReplicaId replica;
   Replication replication = Replication::kForward;
   bool single = false;  // created without a replicas file: the only replica of its cluster
-  // The state has the member list, so the replicas file is not needed. Releases that do not know
-  // member lists refuse the directory.
+  // The state has the member list, so the replicas file is not needed.
   bool has_members = false;
-  // None: created by the first 0.1.0, which can still open the directory.
+  // None: created by the first 0.1.0.
   std::optional<DiskId> disk;
   // Set if the second 0.1.0 has recovered the replica alone: the cluster id in its log's files.
   std::optional<ClusterId> log_cluster;
   // Not 0 while --recover-alone is unfinished: the position to which it raises the state. Every
   // release refuses to start such a replica.
   Position recovering_to = 0;
-  // The log or the state may have commands and records of these features. Releases that lack one of
-  // them refuse the directory.
-  Features level = 0;
-  // The mark of a member that holds for a restore. Releases before 0.4.0 refuse the directory.
+  // The directory may have commands and formats of this level, so a release with a lower number
+  // refuses it.
+  Level level = 0;
+  // The mark of a member that holds for a restore.
   std::optional<restore::Plan> held_for;
 
   std::string encode() const;
@@ -50,8 +49,6 @@ constexpr const char* kJoinedKey = "joined";
 constexpr const char* kNewestMembersKey = "told";
 // Under 2pc and forward: protocol::ListRecord.
 constexpr const char* kListKey = "list";
-// Not empty: the replica was created with its cluster, which is to raise its level at once.
-constexpr const char* kFounderKey = "founder";
 // Not empty: rkvd --init has made the replica.
 constexpr const char* kInitKey = "init";
 // When the last backup ended: seconds since 1970, in decimal digits.

@@ -187,12 +187,6 @@ Status load_lease_times(ReplicaData& data) {
   return found.status();
 }
 
-Status load_founder(ReplicaData& data) {
-  const Result<std::optional<std::string>> found = data.files.store().metadata(kFounderKey);
-  data.is_founder = found.ok() && !found.value().value_or("").empty();
-  return found.status();
-}
-
 Status load_restore_notes(ReplicaData& data) {
   auto known = data.files.store().database().own_metadata();
   if (!known.ok()) return known.status();
@@ -360,7 +354,6 @@ Result<std::unique_ptr<ReplicaData>> try_to_open(const DataOptions& options,
   if (status.ok()) status = load_record(options, data->files, data->record);
   if (status.ok()) status = load_received(options, data->files, data->received);
   if (status.ok()) status = load_lease_times(*data);
-  if (status.ok()) status = load_founder(*data);
   if (status.ok()) status = load_restore_notes(*data);
   // After a restore all members start at once, and would wait for each other's answers.
   if (status.ok() && !data->is_just_restored) {

@@ -37,7 +37,6 @@ struct ReplicaData {
   Incarnation incarnation = 0;
   std::string lease_times;  // replica::LeaseTimer::Memory::saved
   Position received = 0;    // protocol::Recovery::received
-  bool is_founder = false;  // see kFounderKey
   LastRestore last_restore;
   FormerIds former_ids;
   bool is_just_restored = false;  // by this start

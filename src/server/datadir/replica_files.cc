@@ -64,8 +64,6 @@ Status ReplicaFiles::open_log() {
   options.fatal = [this](const Status& failure) {
     if (!outlasts(failure)) disk_failed(failure);
   };
-  // The first 0.1.0 can still open a directory that it has created.
-  options.reuses_files = identity_.disk.has_value();
   options.planned_by_others = [this] { return store_ == nullptr ? 0 : store_->unwritten_bytes(); };
   Result<std::unique_ptr<storage::SegmentedLog>> log =
       storage::SegmentedLog::open(*log_disk_, options);

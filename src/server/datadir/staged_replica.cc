@@ -24,9 +24,9 @@ constexpr storage::StoreLimits kStagedLimits = {.cache_bytes = std::size_t{1} <<
                                                 .open_files_max = 32};
 
 // The metadata that outlasts a restore.
-constexpr std::array kKeptKeys = {kIncarnationKey,  kFounderKey,     kRestoredFromKey,
-                                  kRestoredFileKey, kLastBackupKey,  kRecoveredKey,
-                                  kInitKey,         kReplicasFileKey};
+constexpr std::array kKeptKeys = {kIncarnationKey, kRestoredFromKey, kRestoredFileKey,
+                                  kLastBackupKey,  kRecoveredKey,    kInitKey,
+                                  kReplicasFileKey};
 
 Identity identity_after(const StagedReplica::Options& options) {
   Identity identity;
@@ -36,7 +36,7 @@ Identity identity_after(const StagedReplica::Options& options) {
   identity.single = options.identity.single;
   identity.has_members = options.members.slot != 0;
   identity.disk = options.plan.old.disks.at(identity.replica);
-  identity.level = options.plan.level;
+  identity.level = std::max(options.plan.level, options.identity.level);
   return identity;
 }
 

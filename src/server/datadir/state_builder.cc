@@ -75,9 +75,9 @@ Status StateBuilder::add_of_dump(restore::Record& record) {
 
 Status StateBuilder::raise_level(const restore::Record& record, kv::OtherChanges& others) const {
   kv::StateMarks marks = store_.coordination().marks();
-  const Features level = restore::level_of(record);
-  if ((level & ~marks.level) == 0) return {};
-  marks.level |= level;
+  const Level level = restore::level_of(record);
+  if (level <= marks.level) return {};
+  marks.level = level;
   others.marks = marks;
   if (files_.has_common_log()) return {};
   if (record.entry.lease != 0) {
@@ -110,7 +110,7 @@ Status StateBuilder::add_of_snapshot(restore::Record& record) {
 void StateBuilder::apply_leases_of_snapshot() {
   if (store_.applied() >= options_.first_revision) return;
   kv::StateMarks marks = store_.coordination().marks();
-  marks.level |= restore::kHighestLevel;
+  marks.level = std::max(marks.level, kLevel050);
   store_.apply(options_.first_revision, {},
                {.leases = std::exchange(snapshot_leases_, {}), .marks = marks});
 }

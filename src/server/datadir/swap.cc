@@ -95,7 +95,7 @@ Status decide_restore(const posix::DataDirectory& directory) {
   return renamed.ok() ? storage::sync_folder(directory.path()) : renamed;
 }
 
-// The old store has the mark, and the new one comes last. So 0.3.0 refuses each state in between.
+// The old store has the mark, and the new one comes last. So a start sees the mark in between.
 Result<bool> swap_in_restored(const posix::DataDirectory& directory) {
   const std::string decided = directory.decided_path();
   Result<bool> is_due = path_exists(decided + "/store");

@@ -29,9 +29,7 @@ Result<MemberList> Editor::present() const {
     const auto disk = environment_.admission.disks().find(address.id);
     const bool is_known = disk != environment_.admission.disks().end();
     if (!is_known && environment_.peers.is_up(address.id)) {
-      return Status::unavailable(
-          name_of(address.id) +
-          " has not shown its disk yet, or runs an older version: upgrade it first");
+      return Status::unavailable(name_of(address.id) + " has not shown its disk yet: try again");
     }
     Member member;
     member.address = address;

@@ -1,157 +1,94 @@
 #include "server/members/level_raiser.h"
 
-#include <memory>
+#include <algorithm>
 #include <string>
-#include <utility>
 
-#include "model/cluster/reasons.h"
-#include "model/kv/command.h"
-#include "server/wire/peer_messages.h"
+#include "model/cluster/cluster.h"
 
 namespace rkv::members {
+namespace {
 
-LevelRaiser::LevelRaiser(const Environment& environment)
-    : environment_(environment),
-      founding_(founding_environment(), environment.data.is_founder && !environment.data.lost &&
-                                            (level_of_state() & kFeatureLarge) == 0) {
-  environment.service.add(
-      wire::kRaiseLevel, [this](ReplicaId, const wire::FeatureList& wanted, auto done) {
-        if ((wanted.features & ~kOwnFeatures) != 0)
-          return done(Status::invalid("it lacks these features"));
-        const auto waiting = std::make_shared<decltype(done)>(std::move(done));
-        mark_directory(wanted.features, [waiting, wanted] { (*waiting)(wanted); });
-      });
-}
+using Leader = LevelRaiser::Leader;
 
-FoundingLevel::Environment LevelRaiser::founding_environment() {
-  return {environment_.timers, [this] { return check_members(kFeatureLeases | kFeatureLarge); },
-          [this](const std::function<void()>& ended) {
-            pass_now(kFeatureLarge, true, [ended](const Status& /*status*/) { ended(); });
-          },
-          [this] { environment_.data.metadata.put(datadir::kFounderKey, "", [] {}); }};
-}
+Level level_wanted(const LevelRaiser::View& view) { return view.behind ? kLevel050 : kLevel060; }
 
-Features LevelRaiser::level_of_state() const {
-  return environment_.manager.store().coordination().marks().level;
-}
-
-Features LevelRaiser::level() const {
-  return environment_.data.files.identity().level | level_of_state();
-}
-
-void LevelRaiser::after_turn() {
-  if (level() != environment_.data.files.identity().level) mark_directory(level(), [] {});
-  if (!founding_.is_open()) return;
-  const ReplicaId leader = environment_.manager.role().leader;
-  founding_.step(
-      {is_raised(kFeatureLarge), leader != ReplicaId{}, leader == environment_.cluster.self});
-}
-
-void LevelRaiser::mark_directory(Features features, std::function<void()> done) {
-  datadir::Identity identity = environment_.data.files.identity();
-  if ((features & ~identity.level) != 0) {
-    environment_.logger.info(
-        "the cluster begins to use {}: {} cannot open this data directory any more",
-        names_of_features(features),
-        (features & kFeatureLarge) != 0 ? "releases before 0.3.0" : "release 0.1.0");
+// How long this replica leaves the proposal to others. A new cluster should take one revision only.
+// So its leader gives the members time to name their releases, and its followers expect even a
+// leader of 0.5.0 to propose.
+Duration delay_of_proposal(const LevelRaiser::View& view) {
+  if (view.leader == Leader::kSelf) {
+    return view.is_new && view.behind && view.behind->is_down ? LevelRaiser::kPause : Duration();
   }
-  identity.level |= features;
-  environment_.data.files.set_identity(identity);
-  environment_.data.metadata.put(datadir::kIdentityKey, identity.encode(), std::move(done));
+  return view.leader == Leader::kOlder && !view.is_new ? Duration() : LevelRaiser::kPause * 2;
 }
 
-void LevelRaiser::pass(Features feature, bool may_raise, Passed done) {
-  if (is_raised(feature)) return done(Status());
-  founding_.await([this, feature, may_raise, done = std::move(done)]() mutable {
-    pass_now(feature, may_raise, std::move(done));
+Status refusal_for(const MemberBehind& member) {
+  return Status::unavailable(
+      "this needs release 0.6.0 at all members, and " + name_of(member.id) +
+      (member.is_down ? " is down: start it, or remove it" : " runs 0.5.0: upgrade it"));
+}
+
+}  // namespace
+
+void LevelRaiser::pass(Level level, Passed done) {
+  if (has(level)) return done(Status());
+  waiting_.emplace_back(level, std::move(done));
+  has_new_waiter_ = true;
+  step();
+}
+
+// A call that waits needs an attempt even if it is not this replica's turn: the state may only lag,
+// or the cluster may take no writes at all.
+void LevelRaiser::step() {
+  if (has(kLevel060) && waiting_.empty()) return;
+  const View view = replica_.view();
+  const TimePoint turn = turn_at(view);
+  const bool needs_attempt = has_new_waiter_ || (view.leader == Leader::kNone && !waiting_.empty());
+  answer_waiting(view);
+  if (is_attempting_) return;
+  if (timers_.now() >= turn || (needs_attempt && !waiting_.empty())) return attempt();
+  timer_.stop();
+  if (turn != kNever) timer_.start(turn - timers_.now(), [this] { step(); });
+}
+
+void LevelRaiser::answer_waiting(const View& view) {
+  for (auto& [level, done] : std::exchange(waiting_, {})) {
+    if (view.level >= level) {
+      done(Status());
+    } else if (level > level_wanted(view) && view.behind) {
+      done(refusal_for(*view.behind));
+    } else {
+      waiting_.emplace_back(level, std::move(done));
+    }
+  }
+}
+
+// When this replica is to propose; kNever if there is nothing to propose, or no leader.
+TimePoint LevelRaiser::turn_at(const View& view) {
+  if (view.level >= level_wanted(view) || view.leader == Leader::kNone) return due_since_ = kNever;
+  due_since_ = std::min(due_since_, timers_.now());
+  return std::max(due_since_ + delay_of_proposal(view), retry_at_);
+}
+
+void LevelRaiser::attempt() {
+  is_attempting_ = true;
+  has_new_waiter_ = false;
+  replica_.catch_up([this](const Status& caught_up) {
+    const View view = replica_.view();
+    if (!caught_up.ok() || timers_.now() < turn_at(view)) return end_attempt(caught_up);
+    replica_.propose(level_wanted(view), [this](const Status& status) { end_attempt(status); });
   });
 }
 
-// This replica may only lag behind the command that has raised the level.
-void LevelRaiser::pass_now(Features feature, bool may_raise, Passed done) {
-  if (is_raised(feature)) return done(Status());
-  environment_.manager.when_readable(
-      {}, [this, feature, may_raise, done = std::move(done)](const Status& status) mutable {
-        if (!status.ok() || is_raised(feature)) return done(status);
-        if (!may_raise) return done({StatusCode::kNotFound, "the cluster has never had a lease"});
-        waiting_.push_back({feature, std::move(done)});
-        if (waiting_.size() == 1) raise();
-      });
-}
-
-// The connections follow a new list only at the end of the turn.
-std::set<ReplicaId> LevelRaiser::other_members() const {
-  std::set<ReplicaId> ids;
-  for (const ReplicaAddress& each : environment_.cluster.replicas) ids.insert(each.id);
-  for (const ReplicaAddress& each : environment_.manager.store().members().list.addresses()) {
-    ids.insert(each.id);
-  }
-  ids.erase(environment_.cluster.self);
-  return ids;
-}
-
-// An older member is named before one that is only down.
-Status LevelRaiser::check_members(Features features) const {
-  Status first;
-  for (const ReplicaId id : other_members()) {
-    Status status = environment_.peers.check_features(id, features);
-    if (status.cause() == Cause::kOlderRelease) return status;
-    if (first.ok()) first = std::move(status);
-  }
-  return first;
-}
-
-// A mark is never taken back. So a first round marks nothing, and only shows that every member
-// answers and can write its disk.
-void LevelRaiser::raise() {
-  others_ = other_members();
-  if (const Status status = check_members(wanted()); !status.ok()) return finish(status);
-  members_slot_ = environment_.manager.store().members().slot;
-  call_all(0, [this] { call_all(wanted(), [this] { propose(); }); });
-}
-
-void LevelRaiser::call_all(Features features, const std::function<void()>& next) {
-  failure_ = Status();
-  unanswered_ = others_.size() + 1;
-  const auto answered = [this, next](const Status& status) {
-    if (failure_.ok()) failure_ = status;
-    if (--unanswered_ > 0) return;
-    failure_.ok() ? next() : finish(failure_);
-  };
-  for (const ReplicaId id : others_) {
-    environment_.peers.call(wire::kRaiseLevel, id, {features},
-                            [answered](const auto& called) { answered(called.status); });
-  }
-  mark_directory(features, [answered] { answered(Status()); });
-}
-
-void LevelRaiser::propose() {
-  kv::Command command;
-  command.kind = kv::Command::Kind::kLevel;
-  command.features = wanted();
-  command.position = members_slot_;
-  environment_.manager.write(command, [this](const replica::WriteResult& write) {
-    finish(is_raised(waiting_.front().feature) ? Status()
-           : write.status.ok() ? Status::unavailable("the members have just changed: try again")
-                               : write.status);
-  });
-}
-
-// Whatever became of the attempt, the calls that waited for it were not run.
-void LevelRaiser::finish(const Status& status) {
-  const Features feature = waiting_.front().feature;
-  const bool is_large = feature == kFeatureLarge;
-  const std::string need =
-      fmt::format("the first use of {} {} {} or later; ",
-                  is_large ? "the higher limits, or of a limit of size," : "leases or compactions",
-                  kNeedsAllMembers, is_large ? "0.3.0" : "0.2.0");
-  const Status result =
-      status.ok() ? status
-                  : Status(StatusCode::kUnavailable, need + status.reason(), status.cause());
-  for (Waiting& each : std::exchange(waiting_, {})) {
-    each.feature == feature ? each.done(result)
-                            : pass_now(each.feature, true, std::move(each.done));
-  }
+// Whatever became of the proposal, the calls that waited for it were not run.
+void LevelRaiser::end_attempt(const Status& status) {
+  is_attempting_ = false;
+  timer_.stop();
+  timer_.start(Duration(), [this] { step(); });
+  if (status.ok()) return;
+  retry_at_ = timers_.now() + kPause;
+  const Status refusal(StatusCode::kUnavailable, status.reason(), status.cause());
+  for (auto& [level, done] : std::exchange(waiting_, {})) done(has(level) ? Status() : refusal);
 }
 
 }  // namespace rkv::members

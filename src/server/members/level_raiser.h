@@ -1,78 +1,74 @@
 #pragma once
 
-#include <cstddef>
 #include <functional>
-#include <set>
+#include <optional>
+#include <utility>
 #include <vector>
 
-#include "base/log.h"
-#include "model/cluster/cluster.h"
+#include "base/env/timer.h"
+#include "base/ids.h"
+#include "base/status.h"
+#include "base/time.h"
 #include "server/api/level_gate.h"
-#include "server/datadir/replica_data.h"
-#include "server/members/founding_level.h"
-#include "server/peers/peer_service.h"
-#include "server/peers/peers.h"
-#include "server/replica/manager.h"
 
 namespace rkv::members {
 
-// Raises the level of a paxos cluster, and serves RAISE_LEVEL; kv.x has the steps. A new cluster
-// raises it at once. An upgraded one waits for the first use of a feature, and until then each
-// replica can go back to the older program. For the loop's thread.
+// A member that keeps the cluster from the level of 0.6.0.
+struct MemberBehind {
+  ReplicaId id;
+  bool is_down = false;  // then its release is not known; otherwise it is 0.5.0
+};
+
+// Raises the level of a paxos cluster through the log: to that of 0.6.0 once every member runs that
+// release, and until then to that of 0.5.0. PROTOCOL.txt has the rules. For one thread.
 class LevelRaiser final : public api::LevelGate {
  public:
-  struct Environment {
-    const Cluster& cluster;
-    datadir::ReplicaData& data;
-    replica::Manager& manager;
-    peers::Peers& peers;
-    peers::PeerService& service;
-    Logger& logger;
-    env::Timers& timers;
-  };
-  // Everything passed by reference must outlive the object.
-  explicit LevelRaiser(const Environment& environment);
+  // Each proposal takes a revision, so replicas take turns. This is the length of a turn, and the
+  // pause after a failure.
+  static constexpr Duration kPause = seconds(1);
 
-  bool is_raised(Features feature) const override { return (level_of_state() & feature) != 0; }
-  void pass(Features feature, bool may_raise, Passed done) override;
-  bool is_founding() const override { return founding_.is_awaited(); }
-  void after_founding(std::move_only_function<void()> task) override {
-    founding_.await(std::move(task));
-  }
-  Features level() const override;
-  // Call it after each turn. A replica that has joined while the level was raised learns of it
-  // here.
-  void after_turn();
+  enum class Leader { kNone, kSelf, kOfOwnRelease, kOlder };
+  struct View {
+    Level level = 0;      // of the state
+    bool is_new = false;  // the state has applied nothing
+    Leader leader = Leader::kNone;
+    std::optional<MemberBehind> behind = {};
+  };
+  // No callback may run after the object is destroyed.
+  class Replica {
+   public:
+    using Done = std::function<void(const Status& status)>;
+    virtual ~Replica() = default;
+    virtual Level level_of_state() const = 0;
+    virtual View view() const = 0;
+    // Waits until the state has all writes that were chosen before this call.
+    virtual void catch_up(Done done) = 0;
+    // Proposes the level for the present members. On success the state has applied the command.
+    virtual void propose(Level level, Done done) = 0;
+  };
+
+  // Both must outlive the object.
+  LevelRaiser(Replica& replica, env::Timers& timers) : replica_(replica), timers_(timers) {}
+
+  bool has(Level level) const override { return replica_.level_of_state() >= level; }
+  void pass(Level level, Passed done) override;
+  // Call it whenever the view may have changed.
+  void step();
 
  private:
-  struct Waiting {
-    Features feature = 0;
-    Passed done;
-  };
-  Features level_of_state() const;
-  // The level of the attempt under way. Each level includes the one below it.
-  Features wanted() const { return waiting_.front().feature | kFeatureLeases; }
-  void mark_directory(Features features, std::function<void()> done);
-  std::set<ReplicaId> other_members() const;
-  Status check_members(Features features) const;
-  FoundingLevel::Environment founding_environment();
-  void pass_now(Features feature, bool may_raise, Passed done);
-  void raise();
-  // Calls RAISE_LEVEL at all members, and then `next` if all have answered.
-  void call_all(Features features, const std::function<void()>& next);
-  void propose();
-  void finish(const Status& status);
+  void answer_waiting(const View& view);
+  TimePoint turn_at(const View& view);
+  void attempt();
+  void end_attempt(const Status& status);
 
-  const Environment environment_;
-  // The attempt under way is for the first one. Bounded by the calls that the server takes.
-  std::vector<Waiting> waiting_;
-  // Of that attempt:
-  Position members_slot_ = 0;
-  std::set<ReplicaId> others_;
-  std::size_t unanswered_ = 0;
-  Status failure_;
-
-  FoundingLevel founding_;
+  Replica& replica_;
+  env::Timers& timers_;
+  env::Timer timer_{timers_};
+  std::vector<std::pair<Level, Passed>> waiting_;  // bounded by the calls that the server takes
+  bool has_new_waiter_ = false;                    // since the last attempt began
+  bool is_attempting_ = false;
+  TimePoint due_since_ = kNever;  // the level is too low, and there is a leader
+  TimePoint retry_at_ = kLongAgo;
 };
 
 }  // namespace rkv::members

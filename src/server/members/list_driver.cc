@@ -12,19 +12,14 @@ namespace rkv::members {
 namespace {
 
 constexpr Duration kRoundPause = milliseconds(10);
-constexpr Duration kQuietTime = seconds(5);  // in which the writes under way end
-constexpr Duration kStatePause = milliseconds(200);
+constexpr Duration kQuietTime = seconds(5);          // in which the writes under way end
+constexpr Duration kStartPause = milliseconds(200);  // after an attempt that could not begin
 constexpr Duration kVotePauseMin = seconds(1);
 constexpr Duration kVotePauseMax = seconds(16);
 
-// How long all writes wait for a new replica.
-struct Patience {
-  Duration state;    // until it has the last state
-  Duration silence;  // between two of its calls
-};
-constexpr Patience kCatchUpPatience = {seconds(10), milliseconds(1500)};
-// A new replica of 0.1.0 fetches files in the pause, and restarts.
-constexpr Patience kRestartPatience = {seconds(120), seconds(15)};
+// How long all writes wait for a new replica: until it has the last state, and between its calls.
+constexpr Duration kNewcomerStateTime = seconds(10);
+constexpr Duration kNewcomerSilenceMax = milliseconds(1500);
 
 void add_if_new(ReplicaId id, std::vector<ReplicaId>& all) {
   if (std::find(all.begin(), all.end(), id) == all.end()) all.push_back(id);
@@ -95,7 +90,7 @@ void ListDriver::start(Change change, Done done) {
   begin_round(protocol::ListStep::kPause);
 }
 
-void ListDriver::begin_vote(ReplicaId replica, bool catches_up) {
+void ListDriver::begin_vote(ReplicaId replica) {
   start({with_vote(keeper_.members().list, replica), {}, {}},
         [this, replica](const Status& status, const EndedTransactions&) {
           if (!status.ok()) return vote_failed(replica, status);
@@ -104,7 +99,6 @@ void ListDriver::begin_vote(ReplicaId replica, bool catches_up) {
         });
   if (stage_ == Stage::kNone) return;
   newcomer_ = replica;
-  catches_up_ = catches_up;
   newcomer_heard_at_ = environment_.timers.now();
 }
 
@@ -112,13 +106,13 @@ void ListDriver::vote_failed(ReplicaId replica, const Status& status) {
   // An attempt that could not begin has stopped no write.
   const bool has_paused = newcomer_ == replica;
   if (has_paused) vote_pause_ = std::clamp(vote_pause_ + vote_pause_, kVotePauseMin, kVotePauseMax);
-  next_vote_at_ = environment_.timers.now() + (has_paused ? vote_pause_ : kStatePause);
+  next_vote_at_ = environment_.timers.now() + (has_paused ? vote_pause_ : kStartPause);
   if (std::exchange(why_no_vote_, status.reason()) == status.reason() && !has_paused) return;
   environment_.logger.warning("{} gets no vote yet: {}", name_of(replica), status.reason());
 }
 
 void ListDriver::follow() {
-  const bool waits = newcomer_ != ReplicaId{} && catches_up_ && stage_ != Stage::kDeciding;
+  const bool waits = newcomer_ != ReplicaId{} && stage_ != Stage::kDeciding;
   if (waits && !environment_.peers.is_up(newcomer_))
     end(Status::unavailable("the new replica is down"));
 }
@@ -143,7 +137,7 @@ protocol::ListAnswer ListDriver::wants_state(ReplicaId from, const protocol::Lis
   }
   const Position noted_from = changes_.begin(from);
   // After a restart this replica may have other writes at the positions that it has sent.
-  const bool is_same_state = request.change == 0 || request.change == changes_.notes_of(from);
+  const bool is_same_state = request.change == changes_.notes_of(from);
   if (stage_ != Stage::kNone && newcomer_ == from) {
     newcomer_heard_at_ = environment_.timers.now();
     answer.is_done = is_final_;
@@ -155,10 +149,9 @@ protocol::ListAnswer ListDriver::wants_state(ReplicaId from, const protocol::Lis
         answer.position == 0 || environment_.store.durable() >= std::max<Position>(noted_from, 1);
     if (!answer.is_done) environment_.manager.save_soon();
   } else if (environment_.timers.now() < next_vote_at_) {
-    // A new replica of 0.1.0 would answer a refusal by fetching the state again.
-    if (request.change != 0) answer.reason = why_no_vote_.substr(0, kReasonSizeMax);
+    answer.reason = why_no_vote_.substr(0, kReasonSizeMax);
   } else if (stage_ == Stage::kNone && is_same_state) {
-    begin_vote(from, request.change != 0);
+    begin_vote(from);
   }
   return answer;
 }
@@ -202,7 +195,7 @@ void ListDriver::begin_round(protocol::ListStep step) {
     };
     if (id == environment_.cluster.self) {
       keeper_.take(id, request,
-                   [take](protocol::ListAnswer answer) { take({{}, false, std::move(answer)}); });
+                   [take](protocol::ListAnswer answer) { take({{}, std::move(answer)}); });
     } else {
       environment_.peers.change_list(id, request, take);
     }
@@ -261,8 +254,7 @@ void ListDriver::end_pausing_round() {
   bool is_quiet = !pauses_ || (paused_rounds_++ > 0 && knows_all);
   for (const auto& [from, answer] : answers_) is_quiet &= answer.is_done;
   const TimePoint now = environment_.timers.now();
-  const Patience patience = catches_up_ ? kCatchUpPatience : kRestartPatience;
-  if (newcomer_ != ReplicaId{} && now >= newcomer_heard_at_ + patience.silence) {
+  if (newcomer_ != ReplicaId{} && now >= newcomer_heard_at_ + kNewcomerSilenceMax) {
     return end(Status::unavailable("the new replica is silent"));
   }
   if (now >= deadline_) {
@@ -274,9 +266,9 @@ void ListDriver::end_pausing_round() {
     environment_.manager.save_soon();
     if (!is_final_ && is_state_final()) {
       is_final_ = true;
-      deadline_ = now + patience.state;
+      deadline_ = now + kNewcomerStateTime;
     }
-    return wait_and_pause(has_state_ || !is_final_ || catches_up_ ? kRoundPause : kStatePause);
+    return wait_and_pause(kRoundPause);
   }
   decide_in_doubt();
   keeper_.hold(change_);

@@ -58,7 +58,7 @@ class ListDriver {
   enum class Stage { kNone, kPausing, kPreparing, kDeciding };
 
   protocol::ListAnswer wants_state(ReplicaId from, const protocol::ListRequest& request);
-  void begin_vote(ReplicaId replica, bool catches_up);
+  void begin_vote(ReplicaId replica);
   void start(Change change, Done done);
   void vote_failed(ReplicaId replica, const Status& status);
   std::string why_incomplete() const;
@@ -93,7 +93,6 @@ class ListDriver {
   bool has_state_ = false;  // it has that state
   Position state_at_ = 0;   // the position of the state that it has
   TimePoint newcomer_heard_at_;
-  bool catches_up_ = false;  // it has loaded a state already; one of 0.1.0 does that in the pause
   // After a failed vote, writes go on for a while that doubles.
   std::string why_no_vote_;
   Duration vote_pause_;

@@ -71,7 +71,6 @@ void Newcomer::go_on() {
   if (stage_ == Stage::kFetching) watch_fetcher();
   if (stage_ == Stage::kCatchingUp || stage_ == Stage::kPausing) ask_changes();
   if (stage_ != Stage::kCatchingUp && stage_ != Stage::kFetching) ask_member();
-  if (stage_ == Stage::kFetching && is_older_release_) ask_member();  // which keeps the pause
 }
 
 // ---- the member ---------------------------------------------------------------------------------
@@ -111,7 +110,7 @@ void Newcomer::ask_member() {
   protocol::ListRequest request;
   request.step = static_cast<std::uint32_t>(protocol::ListStep::kState);
   request.pauses = stage_ != Stage::kLooking;
-  if (request.pauses && !is_older_release_) request.change = notes_;
+  if (request.pauses) request.change = notes_;
   if (stage_ == Stage::kVoting) {
     request.source = source_;
     request.position = environment_.store.applied();
@@ -123,7 +122,7 @@ void Newcomer::ask_member() {
 
 void Newcomer::take_answer(const env::Called<protocol::ListAnswer>& called) {
   is_asking_ = false;
-  if (keeper_.is_prepared() || stage_ == Stage::kFetching) return;
+  if (keeper_.is_prepared()) return;
   if (!called.status.ok()) return leave_member(called.status.reason());
   const protocol::ListAnswer& answer = called.answer;
   if (!answer.reason.empty()) return leave_member(answer.reason);
@@ -134,7 +133,6 @@ void Newcomer::take_answer(const env::Called<protocol::ListAnswer>& called) {
   } else if (!answer.is_done) {
     return;
   } else if (stage_ == Stage::kLooking) {
-    is_older_release_ = false;
     // Before the first write there is no state to fetch.
     if (answer.position == 0 && store.applied() == 0) {
       source_ = member_;
@@ -145,8 +143,6 @@ void Newcomer::take_answer(const env::Called<protocol::ListAnswer>& called) {
     RKV_FAILPOINT(newcomer_before_vote);
     environment_.manager.load_sessions();
     enter(Stage::kVoting);
-  } else if (is_older_release_) {
-    fetch();
   }
 }
 
@@ -197,7 +193,7 @@ void Newcomer::fetched() {
 // ---- its changes --------------------------------------------------------------------------------
 
 void Newcomer::ask_changes() {
-  if (is_asking_changes_ || (is_older_release_ && stage_ == Stage::kPausing)) return;
+  if (is_asking_changes_) return;
   if (has_origin_ && notes_ != 0) return forget_origin();
   is_asking_changes_ = true;
   const protocol::ChangesWanted wanted{notes_, environment_.store.applied(),
@@ -208,12 +204,6 @@ void Newcomer::ask_changes() {
 
 void Newcomer::take_changes(const env::Called<protocol::ChangesPart>& called) {
   is_asking_changes_ = false;
-  if (called.is_older_release) {
-    is_older_release_ = true;
-    problem_ = why_no_vote();
-    if (problem_.empty()) enter(Stage::kPausing);
-    return;
-  }
   if (!called.status.ok()) return leave_member(called.status.reason());
   const protocol::ChangesPart& part = called.answer;
   if (part.notes == 0 || part.size > protocol::kChangesSizeMax) {

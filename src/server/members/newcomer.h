@@ -69,7 +69,6 @@ class Newcomer {
   ReplicaId member_;  // that is asked
   ReplicaId failed_;  // the last member whose state could not be fetched
   bool is_asking_ = false;
-  bool is_older_release_ = false;  // the member notes no changes: the state is fetched in the pause
   std::unique_ptr<transfer::StateFetcher> fetcher_;
 
   ReplicaId source_;         // the member whose state is here, with its changes; none: no state

@@ -89,8 +89,8 @@ Json replica_json(const Cluster& cluster, const Surveyed& each, const StatusRow&
             {"address", row.address},
             {"votes", votes(cluster, each.address.id)}};
   if (!row.status.ok()) {
-    json["state"] = each.is_older_release ? "older" : "down";
-    json["problem"] = each.is_older_release ? "" : row.status.status().reason();
+    json["state"] = "down";
+    json["problem"] = row.status.status().reason();
     json["down_s"] = each.down_for.ms() / 1000;
     return json;
   }
@@ -116,7 +116,6 @@ struct Voters {
   std::vector<ReplicaAddress> down = {};
   std::size_t count = 0;
   std::size_t impaired = 0;  // up, but with a stopped role
-  bool are_all = false;      // no member of an older release is left out
 
   std::size_t up() const { return count - down.size(); }
   std::size_t needed(const Cluster& cluster) const {
@@ -128,8 +127,8 @@ struct Voters {
   }
 };
 
-Voters voters_in(const Cluster& cluster, const std::vector<StatusRow>& rows, bool are_all) {
-  Voters voters{.are_all = are_all};
+Voters voters_in(const Cluster& cluster, const std::vector<StatusRow>& rows) {
+  Voters voters;
   for (const StatusRow& row : rows) {
     if (!votes(cluster, row.replica.id)) continue;
     ++voters.count;
@@ -155,7 +154,6 @@ std::string advice_for_down(const Cluster& cluster, const Voters& voters) {
   const bool is_one = down.size() == 1;
   std::string text = fmt::format("Start replica{} {}, or check the network to {}.",
                                  is_one ? "" : "s", fmt::join(names, ", "), is_one ? "it" : "them");
-  if (!voters.are_all) return text;
   if (cluster.replication != Replication::kPaxos) {
     return text + " A write needs all replicas. If one is lost for good, see docs/recovery.txt.";
   }
@@ -221,7 +219,6 @@ const char* name_of_writes(Writes writes) {
 // A survey, decoded.
 struct Rows {
   std::vector<StatusRow> all;
-  std::vector<StatusRow> judged;  // a replica of an older release is neither down nor reports
   Position chosen = 0;
   ReplicaId leader;  // that this replica follows
   std::map<ReplicaId, Recent> recents;
@@ -233,7 +230,6 @@ Rows rows_of(const Cluster& cluster, const Survey& survey) {
   Rows rows;
   for (const Surveyed& each : survey.replicas) {
     const StatusRow& row = rows.all.emplace_back(row_of(each));
-    if (!each.is_older_release) rows.judged.push_back(row);
     if (each.recent) rows.recents[each.address.id] = *each.recent;
     rows.notes[each.address.id] = each.notes;
     if (!row.status.ok()) continue;
@@ -257,11 +253,11 @@ Json advice_of(const Cluster& cluster, const Survey& survey, const Rows& rows, c
   }
   if (!about_gateways.empty()) advice.push_back("Gateways: " + about_gateways + ".");
   add_advice_for_newcomers(cluster, advice);
-  const bool has_enough_up = !voters.are_all || voters.up() >= voters.needed(cluster);
+  const bool has_enough_up = voters.up() >= voters.needed(cluster);
   for (std::size_t i = 0; i < rows.all.size(); ++i) {
     add_advice_for(survey.replicas[i], rows.all[i], survey, has_enough_up, advice);
   }
-  add_security_advice(rows.judged, advice);
+  add_security_advice(rows.all, advice);
   if (!about_size.empty()) advice.push_back("Make room: " + about_size + ".");
   return advice;
 }
@@ -276,14 +272,14 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, Ti
     replicas.push_back(
         replica_json(cluster, survey.replicas[i], rows.all[i], survey, past, rows.chosen));
   }
-  const Voters voters = voters_in(cluster, rows.judged, rows.judged.size() == rows.all.size());
+  const Voters voters = voters_in(cluster, rows.all);
   const client::RecentView recent = client::RecentView::of(rows.recents);
-  const std::optional<client::SizeReport> size = client::size_report_of(rows.judged);
+  const std::optional<client::SizeReport> size = client::size_report_of(rows.all);
   const std::string warning = size ? size->warning() : "";
   const client::Verdict verdict =
-      client::judge_cluster(rows.judged, survey.read, cluster.members.learners());
-  const bool counts_failures = voters.are_all && voters.up() >= voters.needed(cluster) &&
-                               cluster.replication == Replication::kPaxos;
+      client::judge_cluster(rows.all, survey.read, cluster.members.learners());
+  const bool counts_failures =
+      voters.up() >= voters.needed(cluster) && cluster.replication == Replication::kPaxos;
   Json json{
       {"cluster", cluster.id.to_string()},
       {"replication", cluster.replication_name},
@@ -305,7 +301,7 @@ ClusterView view_of(const Cluster& cluster, const Survey& survey, Past& past, Ti
       {"events", recent.events_json()},
       {"past", past.json(now)}};
   client::NotesView notes = client::NotesView::of(rows.notes);
-  client::add_clock_warning(rows.judged, notes.warnings);
+  client::add_clock_warning(rows.all, notes.warnings);
   json.update(notes.json());
   for (const std::string& each : notes.warnings) json["advice"].push_back("Warning: " + each + ".");
   return {to_line(json), rows.chosen};

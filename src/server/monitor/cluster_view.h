@@ -19,8 +19,7 @@ namespace rkv::monitor {
 struct Surveyed {
   ReplicaAddress address;
   Result<wire::Report> report = Status::unavailable("no answer");
-  bool is_older_release = false;  // it is up, but has no REPORT
-  Duration down_for = {};         // 0: it is up, or was a moment ago
+  Duration down_for = {};  // 0: it is up, or was a moment ago
   std::optional<Recent> recent = {};
   Notes notes = {};
 };

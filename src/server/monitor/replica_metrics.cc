@@ -9,8 +9,8 @@
 
 #include "base/byte_size.h"
 #include "base/limits.h"
+#include "model/cluster/counter_names.h"
 #include "model/cluster/election_times.h"
-#include "model/cluster/features.h"
 #include "model/cluster/roles.h"
 
 namespace rkv::monitor {

@@ -105,7 +105,6 @@ void StatusPage::ask(std::size_t index) {
       [this, index, weak = std::weak_ptr(survey_)](env::Called<wire::Report> called) {
         if (weak.expired()) return;
         Surveyed& answering = survey_->replicas[index];
-        answering.is_older_release = called.is_older_release;
         answering.report =
             called.status.ok() ? Result<wire::Report>(std::move(called.answer)) : called.status;
         arrived();

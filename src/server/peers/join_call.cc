@@ -44,9 +44,6 @@ MemberList list_from_wire(const kv_member_list& wire) {
 }
 
 Result<Joined> result_of(const rpc::CallOutcome& outcome, const kv_join_result& result) {
-  if (outcome.error.re_status == RPC_PROCUNAVAIL) {
-    return Status::unavailable("it runs an older version, which takes no new replicas");
-  }
   if (outcome.error.re_status == RPC_AUTHERROR) return Status::invalid(outcome.reason);
   if (!outcome.answered()) return Status::unavailable(outcome.reason);
   if (result.status != KV_OK) {
@@ -68,9 +65,6 @@ Result<Joined> result_of(const rpc::CallOutcome& outcome, const kv_join_result& 
 }
 
 Result<HostStanding> standing_of(const rpc::CallOutcome& outcome, const kv_greet_result& result) {
-  if (outcome.error.re_status == RPC_PROCUNAVAIL) {
-    return Status::unavailable("it runs a release without --name: upgrade it");
-  }
   if (!outcome.answered()) return Status::unavailable(outcome.reason);
   if (result.status != KV_OK) {
     return Status::unavailable("it refuses: " +
@@ -93,7 +87,7 @@ Result<HostStanding> standing_of(const rpc::CallOutcome& outcome, const kv_greet
 kv_join_args join_args_of(ReplicaId id, const DiskId& disk) {
   kv_join_args args{};
   args.id = id.value;
-  args.extension = {1, {kOwnFeatures}};
+  args.extension = {1, {kOwnRelease}};
   std::memcpy(args.disk, disk.bytes.data(), disk.bytes.size());
   return args;
 }
@@ -107,21 +101,13 @@ void send_join(rpc::Channel& channel, const kv_join_args& args, TimePoint deadli
 }
 
 // One attempt. Fails with kInvalid if another one would fail in the same way.
-Result<Joined> ask(rpc::Channel& channel, kv_join_args args, TimePoint deadline,
+Result<Joined> ask(rpc::Channel& channel, const kv_join_args& args, TimePoint deadline,
                    net::EventLoop& loop) {
   // The callback may run when the function has ended.
   const auto joined = std::make_shared<std::optional<Result<Joined>>>();
-  const auto is_older = std::make_shared<bool>(false);
-  channel.call<kv_join_args, kv_join_result>(
-      kJoin, args, deadline,
-      [joined, is_older](const rpc::CallOutcome& outcome, kv_join_result& result) {
-        *is_older = outcome.error.re_status == RPC_CANTDECODEARGS;
-        joined->emplace(result_of(outcome, result));
-      });
+  send_join(channel, args, deadline,
+            [joined](Result<Joined> answer) { joined->emplace(std::move(answer)); });
   loop.run_until([&joined] { return joined->has_value(); }, deadline + kPause);
-  // Release 0.1.0 does not know the extension.
-  if (*is_older && std::exchange(args.extension.revision, 0) != 0)
-    return ask(channel, args, deadline, loop);
   return joined->has_value() ? std::move(**joined) : Status::unavailable("no answer");
 }
 
@@ -187,7 +173,7 @@ void apply(rpc::Channel& channel, const Application& application, TimePoint dead
   kv_join_args args = join_args_of({}, disk);
   args.extension.revision = 2;
   kv_named_join& named = args.extension.kv_join_extension_u.named;
-  named = {kOwnFeatures,
+  named = {kOwnRelease,
            {wire::string_to_wire(name.host), name.client_port, name.peer_port},
            {},
            slot,

@@ -9,9 +9,9 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "model/cluster/cluster.h"
-#include "model/cluster/features.h"
 #include "model/cluster/hello.h"
 #include "model/cluster/member_list.h"
+#include "model/cluster/release.h"
 #include "os/net/address.h"
 #include "os/net/event_loop.h"
 #include "rpc/channel.h"
@@ -25,7 +25,7 @@ struct Joined {
   Replication replication = Replication::kPaxos;
   std::uint32_t lease_ms = 0;  // the new replica must have the same
   MembersAt members;
-  Features level = 0;  // the features that the cluster uses
+  Level level = 0;  // of the member that has answered
 };
 
 // Asks members, at their client ports and one after the other, to let a replica with this disk

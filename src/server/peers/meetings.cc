@@ -40,11 +40,6 @@ void Meetings::answered(ReplicaId peer, const admission::Meeting& meeting) {
   settle();
 }
 
-void Meetings::met_older_release(ReplicaId peer) {
-  admission_.met_older_release(peer, net::EventLoop::read_clock());
-  settle();
-}
-
 void Meetings::lost(ReplicaId peer, const std::string& reason) {
   admission_.lost(peer, reason, net::EventLoop::read_clock());
   settle();

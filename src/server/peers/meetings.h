@@ -42,7 +42,6 @@ class Meetings {
   admission::Meeting meeting_for(ReplicaId peer, admission::StartId present = 0) const;
   void met(ReplicaId peer, const admission::Meeting& meeting);
   void answered(ReplicaId peer, const admission::Meeting& meeting);
-  void met_older_release(ReplicaId peer);
   void lost(ReplicaId peer, const std::string& reason);
   void has_asked_for(Duration time, const std::set<ReplicaId>& connected);
   void removed(const std::string& reason);

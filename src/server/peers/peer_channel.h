@@ -38,7 +38,6 @@ class PeerChannel final : public rpc::Channel {
             const rpc::CallOutcome& outcome, wire::PeerResultOf<Answer>& result) {
           done(env::Called<Answer>{outcome.answered() ? check_result(cluster, to, result)
                                                       : Status::unavailable(outcome.reason),
-                                   outcome.error.re_status == RPC_PROCUNAVAIL,
                                    std::move(result.content)});
         });
   }

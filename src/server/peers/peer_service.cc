@@ -46,8 +46,9 @@ PeerService::PeerService(const Cluster& cluster, Meetings& meetings, replica::Ma
                 [this](const auto& args, auto reply) { rput(args, std::move(reply)); });
   add_unchecked(wire::kMeet,
                 [this](const auto& args, auto reply) { meet(args, std::move(reply)); });
-  add(wire::kFeatures, [](ReplicaId, const wire::FeatureList&, auto done) {
-    done(wire::FeatureList{kOwnFeatures});
+  add(wire::kFeatures, [](ReplicaId, wire::ReleaseNumber, auto done) {
+    const bool acts_old = RKV_FAILPOINT_FAILS(members_before_naming_release);
+    done(wire::ReleaseNumber{acts_old ? kRelease050 - 1 : kOwnRelease});
   });
   std::apply([this](const auto&... each) { (add_without_owner(each), ...); },
              wire::kOptionalProcedures);
@@ -85,8 +86,16 @@ std::string PeerService::check_certificate(ReplicaId sender, const net::TlsPeer*
 EnvelopeCheck PeerService::check_sender(const wire::Envelope& envelope) const {
   EnvelopeCheck check = check_envelope(cluster_, envelope);
   if (check.status != KV_OK) return check;
-  if (meetings_.admission().takes(envelope.sender, envelope.incarnation)) return {};
-  return {KV_UNAVAILABLE, meetings_.admission().why_down(envelope.sender)};
+  std::string reason = why_not_taken(envelope);
+  return reason.empty() ? EnvelopeCheck() : EnvelopeCheck{KV_UNAVAILABLE, std::move(reason)};
+}
+
+std::string PeerService::why_not_taken(const wire::Envelope& envelope) const {
+  const admission::Admission& admission = meetings_.admission();
+  if (admission.takes(envelope.sender, envelope.incarnation))
+    return peers_.why_too_old(envelope.sender, envelope.incarnation);
+  const std::string reason = admission.why_down(envelope.sender);
+  return reason.empty() ? "another start of this replica is connected" : reason;
 }
 
 void PeerService::meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> reply) {
@@ -102,6 +111,9 @@ void PeerService::meet(const wire::MeetArgs& args, rpc::Reply<wire::MeetResult> 
     reply.send(refusal<admission::Meeting>(check.status, check.reason));
     return;
   }
+  // Not by Meeting::refusal: a replica that is told one stops serving.
+  if (const std::string why = peers_.why_too_old(sender, args.content.self.start); !why.empty())
+    return reply.send(refusal<admission::Meeting>(KV_UNAVAILABLE, why));
   meetings_.met(sender, args.content);
   reply.send(answer_to(sender, meetings_.meeting_for(sender, args.content.self.start)));
   peers_.heard_from(sender);
@@ -129,14 +141,8 @@ void PeerService::rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> 
     return refuse(check.status, check.reason);
   }
   const std::uint32_t phase = args.content.phase;
-  const bool is_hello = phase == KV_PHASE_HELLO;
-  if (is_hello) peers_.heard_from(sender);
-  if (!meetings_.admission().takes(sender, args.envelope.incarnation)) {
-    std::string reason = meetings_.admission().why_down(sender);
-    if (reason.empty()) reason = "another start of this replica is connected";
-    return refuse(KV_UNAVAILABLE, reason);
-  }
-  if (is_hello) return answer_peer(sender, phase, nullptr, reply);
+  if (const std::string why = why_not_taken(args.envelope); !why.empty())
+    return refuse(KV_UNAVAILABLE, why);
   const Status valid = check_request(cluster_.replication, sender, args.content);
   if (!valid.ok()) {
     logger_.error("refused a message of replica {}: {}", sender.value, valid.reason());

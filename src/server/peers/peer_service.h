@@ -113,6 +113,7 @@ class PeerService {
            meetings_.admission().takes(envelope.sender, envelope.incarnation);
   }
   EnvelopeCheck check_sender(const wire::Envelope& envelope) const;
+  std::string why_not_taken(const wire::Envelope& envelope) const;
   // Answers a hello itself, and hands every other message to the replica manager.
   void rput(const wire::RputArgs& args, rpc::Reply<wire::RputResult> reply);
   void answer_peer(ReplicaId sender, std::uint32_t phase, protocol::MessagePtr answer,

@@ -42,6 +42,12 @@ rpc::ChannelOptions channel_options(const Peers::Options& peers,
   return options;
 }
 
+std::string too_old(ReplicaId peer, Release release) {
+  return name_of(peer) + (release < kRelease050
+                              ? " runs a release before 0.5.0: upgrade it"
+                              : " runs 0.5.0, but the cluster has the level of 0.6.0: upgrade it");
+}
+
 bool is_from_wrong_party(const rpc::CallOutcome& outcome, const wire::PeerResult& result) {
   if (!outcome.answered()) return outcome.error.re_status == RPC_PROGUNAVAIL;
   return result.status == KV_WRONG_CLUSTER || result.status == KV_WRONG_REPLICA;
@@ -130,8 +136,6 @@ void Peers::connect_new() {
 void Peers::connection_changed(Peer& peer, bool connected, const std::string& reason) {
   loop_.cancel_timer(peer.meeting_timer);
   peer.meeting_timer = 0;
-  peer.is_older_release = false;
-  peer.features.reset();
   peer.is_wrong_party = false;
   if (connected) {
     detector_.connected(peer.state.id);
@@ -175,7 +179,6 @@ std::uint64_t Peers::bytes_from(ReplicaId id) {
   return *peer.called_bytes + peer.channel->bytes_received() + peer.large_channel->bytes_received();
 }
 
-// Every release answers procedure 0.
 void Peers::send_probe(ReplicaId id) {
   Peer& peer = peers_.at(id);
   if (std::exchange(peer.is_probing, true)) return;
@@ -221,10 +224,6 @@ void Peers::meet(Peer& peer) {
   if (peer.is_meeting) return;
   peer.is_meeting = true;
   peer.has_news = false;
-  if (peer.is_older_release) {
-    meet_older_release(peer);
-    return;
-  }
   const wire::MeetArgs args{make_envelope(cluster_, peer.state.id),
                             meetings_.meeting_for(peer.state.id)};
   peer.channel->call<wire::MeetArgs, wire::MeetResult>(
@@ -251,25 +250,16 @@ void Peers::meet_again(Peer& peer) {
   peer.is_hanging_up = false;
 }
 
-void Peers::meet_older_release(Peer& peer) {
-  peer.channel->ask(wire::kRput, {}, loop_.now() + kCallStallMax,
-                    [this, &peer](const auto& hello) { meeting_ended(peer, hello.status); });
-}
-
 void Peers::met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result) {
-  if (outcome.error.re_status == RPC_PROCUNAVAIL) {
-    peer.is_meeting = false;
-    peer.is_older_release = true;
-    meetings_.met_older_release(peer.state.id);
-    meet(peer);
-    return;
-  }
+  if (outcome.error.re_status == RPC_PROCUNAVAIL)
+    return meeting_ended(peer, Status::unavailable(too_old(peer.state.id, 0)));
   const Status status = outcome.answered() ? check_result(cluster_, peer.state.id, result)
                                            : Status::unavailable(outcome.reason);
   peer.is_wrong_party = is_from_wrong_party(outcome, result);
   if (result.status == KV_REMOVED && outcome.answered()) meetings_.removed(result.reason);
   if (status.ok()) {
     const admission::Meeting& meeting = result.content;
+    if (std::exchange(peer.start, meeting.self.start) != meeting.self.start) peer.release.reset();
     meetings_.answered(peer.state.id, meeting);
     if (std::exchange(peer.has_room, meeting.has_room) != meeting.has_room &&
         listener_ != nullptr) {
@@ -285,13 +275,7 @@ void Peers::meeting_ended(Peer& peer, const Status& status) {
     meetings_.lost(peer.state.id, status.reason());
     set_down(peer, status.reason());
   } else {
-    const std::string reason = meetings_.admission().why_down(peer.state.id);
-    if (reason.empty()) {
-      set_up(peer);
-      if (!peer.features) ask_features(peer);
-    } else {
-      set_down(peer, reason, true);
-    }
+    judge(peer);
   }
   // Without a connection, the next meeting comes with the next connection.
   if (peer.channel == nullptr || !peer.channel->connected()) return;
@@ -300,14 +284,33 @@ void Peers::meeting_ended(Peer& peer, const Status& status) {
   peer.meeting_timer = loop_.add_timer(loop_.now() + pause, [this, &peer] { meet_again(peer); });
 }
 
+// A peer answers FEATURES only once it accepts this replica, so that question comes last.
+void Peers::judge(Peer& peer) {
+  const ReplicaId id = peer.state.id;
+  if (const std::string why = why_too_old(id, peer.start); !why.empty()) return set_down(peer, why);
+  const std::string reason = meetings_.admission().why_down(id);
+  if (!reason.empty()) return set_down(peer, reason, true);
+  if (peer.release) return set_up(peer);
+  set_down(peer, "it has just started", true);
+  ask_for_release(peer);
+}
+
 // After a failure, the next meeting asks again.
-void Peers::ask_features(Peer& peer) {
-  if (peer.channel == nullptr) return;
-  peer.channel->ask(wire::kFeatures, {kOwnFeatures}, loop_.now() + kCallStallMax,
-                    [&peer](const auto& called) {
-                      if (called.status.ok()) peer.features = called.answer.features;
-                      if (called.is_older_release) peer.features = 0;
-                    });
+void Peers::ask_for_release(Peer& peer) {
+  if (peer.channel == nullptr || std::exchange(peer.is_asked_for_release, true)) return;
+  using Answer = wire::PeerResultOf<wire::ReleaseNumber>;
+  peer.channel->call<wire::PeerCall<wire::ReleaseNumber>, Answer>(
+      wire::kFeatures, {make_envelope(cluster_, peer.state.id), {kOwnRelease}},
+      loop_.now() + kCallStallMax,
+      [this, &peer, start = peer.start](const rpc::CallOutcome& outcome, Answer& answer) {
+        peer.is_asked_for_release = false;
+        const ReplicaId id = peer.state.id;
+        const bool has_named = outcome.answered() && check_result(cluster_, id, answer).ok();
+        if (start != peer.start || !(has_named || outcome.error.re_status == RPC_PROCUNAVAIL))
+          return;
+        peer.release = has_named ? answer.content.number : 0;
+        if (meetings_.admission().meets(id)) judge(peer);
+      });
 }
 
 void Peers::note(const Peer& peer, Logger::Tone tone, std::string_view what) {
@@ -456,19 +459,21 @@ bool Peers::is_up(ReplicaId peer) const {
   return found != peers_.end() && found->second.state.up;
 }
 
-Features Peers::common_features() const {
-  Features common = kOwnFeatures;
-  for (const auto& [id, peer] : peers_) common &= peer.state.up ? peer.features.value_or(0) : 0;
-  return common;
+std::optional<Release> Peers::release_of(ReplicaId peer) const {
+  return is_up(peer) ? peers_.at(peer).release : std::nullopt;
 }
 
-Status Peers::check_features(ReplicaId peer, Features features) const {
-  if (!is_up(peer)) return Status::unavailable(name_of(peer) + " is down: start it, or remove it");
-  const std::optional<Features> named = peers_.at(peer).features;
-  if (!named) return Status::unavailable(name_of(peer) + " has not named its features yet");
-  if ((features & ~*named) == 0) return {};
-  return {StatusCode::kUnavailable, name_of(peer) + " runs an older version: upgrade it",
-          Cause::kOlderRelease};
+Release Peers::lowest_release() const {
+  Release lowest = kOwnRelease;
+  for (const auto& [id, peer] : peers_) lowest = std::min(lowest, release_of(id).value_or(0));
+  return lowest;
+}
+
+std::string Peers::why_too_old(ReplicaId peer, admission::StartId start) const {
+  const auto found = peers_.find(peer);
+  if (found == peers_.end() || found->second.start != start) return {};
+  const Release release = found->second.release.value_or(release_min_);
+  return release < release_min_ ? too_old(peer, release) : std::string();
 }
 
 std::vector<env::PeerState> Peers::states() const {

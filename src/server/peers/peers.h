@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -16,7 +17,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "model/cluster/cluster.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "os/net/event_loop.h"
 #include "os/net/resolver.h"
 #include "replication/protocol/message.h"
@@ -38,9 +39,10 @@ constexpr std::size_t kPeerRecordSizeMax = std::size_t{16} << 20;
 // network delay no heartbeat. A call lasts while its bytes move, and kCallStallMax beyond that.
 //
 // Watches the peers. A peer is up when the two replicas have met and accept each other
-// (admission.h). It is down when the first connection is lost, when the failure detector says so,
-// when a meeting fails, or when the two do not belong together. If the wrong party answers, the
-// next meeting has new connections, for which the name is looked up again. For the loop's thread.
+// (admission.h), and it has named a release that is new enough. It is down when the first
+// connection is lost, when the failure detector says so, when a meeting fails, or when the two do
+// not belong together. If the wrong party answers, the next meeting has new connections, for which
+// the name is looked up again. For the loop's thread.
 class Peers final : public env::Transport<protocol::Message>, private FailureDetector::Links {
  public:
   struct Options {
@@ -126,10 +128,14 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
   const rpc::Traffic& traffic() const { return *traffic_; }
   const FailureDetector& detector() const { return detector_; }
   const LatencyCounts& round_trips() const { return round_trips_; }
-  // The features that this replica and all its peers have. A peer that is down has none.
-  Features common_features() const;
-  // kUnavailable, with advice, unless this peer is up and has named these features.
-  Status check_features(ReplicaId peer, Features features) const;
+  // The release of a peer that is up.
+  std::optional<Release> release_of(ReplicaId peer) const;
+  // Of this replica and its peers; 0 while a peer is down.
+  Release lowest_release() const;
+  // From its next meeting on, a peer whose release is below this level counts as down.
+  void require_release(Level level) { release_min_ = std::max(release_min_, level); }
+  // Why this start of a peer is too old, as a line that names it; empty if that is not known.
+  std::string why_too_old(ReplicaId peer, admission::StartId start) const;
   // From now on this replica takes part, but serves no clients.
   void refuse_clients(std::string reason) { why_refused_ = std::move(reason); }
   // Why this replica does not serve, as a line for an operator; empty: it serves.
@@ -152,11 +158,12 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
     bool is_large_wrong = false;  // the same may hold for `large_channel`
     bool is_hanging_up = false;
     bool has_called = false;
-    bool has_news = false;             // another meeting must follow at once
-    bool is_older_release = false;     // that knows only KV_PHASE_HELLO
-    std::optional<Features> features;  // as it has named them on this connection
-    std::optional<bool> has_room;      // for writes, as it has reported since it was last down
-    TimePoint log_at = kNever;         // when to log why it is down, if it still is
+    bool has_news = false;              // another meeting must follow at once
+    bool is_asked_for_release = false;  // FEATURES has no answer yet
+    admission::StartId start = 0;       // that has answered the last meeting
+    std::optional<Release> release;     // of that start
+    std::optional<bool> has_room;       // for writes, as it has reported since it was last down
+    TimePoint log_at = kNever;          // when to log why it is down, if it still is
   };
 
   void check();
@@ -174,12 +181,12 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
   void meet_all();
   void meet(Peer& peer);
   void meet_again(Peer& peer);
-  void meet_older_release(Peer& peer);
   void met(Peer& peer, const rpc::CallOutcome& outcome, const wire::MeetResult& result);
   void meeting_ended(Peer& peer, const Status& status);
   void answered(ReplicaId from, std::uint32_t phase, const rpc::CallOutcome& outcome,
                 wire::RputResult& result, const Done& done);
-  void ask_features(Peer& peer);
+  void judge(Peer& peer);
+  void ask_for_release(Peer& peer);
   void set_up(Peer& peer);
   void set_down(Peer& peer, const std::string& reason, bool is_passing = false);
 
@@ -198,6 +205,7 @@ class Peers final : public env::Transport<protocol::Message>, private FailureDet
   env::MessageId last_id_ = 0;
   std::vector<std::unique_ptr<AddressProbe>> probes_;
   std::string why_refused_;
+  Release release_min_ = kRelease050;
   // Callbacks of call() hold this weakly.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

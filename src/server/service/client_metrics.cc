@@ -6,7 +6,7 @@
 
 #include "base/security_counters.h"
 #include "base/version.h"
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 #include "model/cluster/write_counters.h"
 #include "os/net/event_loop.h"
 #include "store/machine/size_limit.h"

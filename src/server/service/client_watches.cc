@@ -59,7 +59,6 @@ std::size_t size_of_events(const kv::EventPage& page) {
 }
 
 // Ends the page before the first event that is over kPlainBounds. Fails if no event is left.
-// rkv-etcd 0.2.0 would repeat a call that is KV_OVER_LIMIT for ever.
 Status cut_to_plain_events(const kv::EventQuery& query, kv::EventPage& page) {
   Status fits;
   const auto first_long = std::ranges::find_if(page.events, [&fits](const kv::Event& event) {

@@ -8,6 +8,7 @@
 #include "base/replicas_config.h"
 #include "base/status.h"
 #include "model/cluster/cluster.h"
+#include "model/cluster/release.h"
 #include "os/net/address.h"
 #include "os/net/resolver.h"
 #include "server/api/requests.h"
@@ -19,12 +20,13 @@ namespace rkv::service {
 // need not, unless it joins by name. With kNone, a trusted address need not either.
 enum class JoinProof { kNone, kCertificateOrAddress, kCertificate };
 
-// What the options of a member say about JOIN.
+// What a member asks of the caller of a JOIN.
 struct JoinTerms {
   JoinProof proof = JoinProof::kNone;
   bool takes_any_address = false;     // --peer-any-address
   bool has_one_root = false;          // --one-root
   std::vector<net::HostPort> listed;  // its --join; empty without --name
+  std::function<Level()> level;       // of its directory, which a new member's release must reach
 };
 
 // Whether a call from `caller` may be one of the host with this address. Every program of a host

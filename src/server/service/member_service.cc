@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/host_name.h"
 #include "base/replicas_config.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "server/service/client_call.h"
 #include "server/service/waiting_service.h"
 #include "server/wire/wire.h"
@@ -172,11 +172,10 @@ void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> re
   const api::Authorizer& authorizer = requests_.authorizer();
   const bool is_exempt = authorizer.is_admin(caller_of(reply)) &&
                          (authorizer.has_rules() || proof_ == JoinProof::kNone);
-  auto joining =
-      std::make_unique<Joining>(Joining{{{args.id}, {}}, {}, revision != 0, 0, std::move(reply)});
+  auto joining = std::make_unique<Joining>(Joining{{{args.id}, {}}, {}, 0, std::move(reply)});
   std::memcpy(joining->disk.bytes.data(), args.disk, joining->disk.bytes.size());
   if (revision == 2) return join_by_name(arms.named, std::move(joining));
-  if (revision == 1) joining->features = arms.features;
+  if (revision == 1) joining->release = arms.features;
   joining->needs_proof = !is_exempt;
   const bool is_guess = args.id == 0 && editor_.member_to_join({}, joining->disk).ok();
   if (!joining->needs_proof && !is_guess) return let_join(*joining);
@@ -185,9 +184,9 @@ void MemberService::join(const kv_join_args& args, rpc::Reply<kv_join_result> re
 
 // A reason here tells a caller without proof nothing but what is wrong with itself.
 void MemberService::join_by_name(const kv_named_join& named, JoiningPtr joining) {
-  joining->features = named.features;
+  joining->release = named.features;
   const Result<ReplicaAddress> name = address_from_wire(named.name);
-  Status status = name.ok() ? check_features(*joining) : name.status();
+  Status status = name.ok() ? check_release(*joining) : name.status();
   if (cluster_.replication != Replication::kPaxos) {
     status = needs("paxos", "--name", "use rkv member add", cluster_);
   } else if (named.lease_ms != cluster_.lease_ms) {
@@ -295,15 +294,13 @@ void MemberService::deny_join(Joining& joining, const Status& cause) {
   send_failure(joining.reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
 }
 
-Status MemberService::check_features(const Joining& joining) const {
-  const Features lacking = requests_.coordination().level() & ~joining.features;
-  if (lacking == 0) return {};
-  return {StatusCode::kDenied, "the cluster uses what this version of rkvd lacks (" +
-                                   names_of_features(lacking) + "): upgrade it first"};
+Status MemberService::check_release(const Joining& joining) const {
+  if (joining.release >= std::max(kRelease050, level_())) return {};
+  return {StatusCode::kDenied, "this release of rkvd is too old for the cluster: upgrade it first"};
 }
 
 void MemberService::let_join(Joining& joining) {
-  const Status status = check_features(joining);
+  const Status status = check_release(joining);
   if (!status.ok()) return answer_to(joining)(status, {}, {});
   editor_.join(joining.member.id, joining.disk, answer_to(joining));
 }
@@ -311,7 +308,7 @@ void MemberService::let_join(Joining& joining) {
 // The result takes the reply over.
 members::Editor::Done MemberService::answer_to(Joining& joining) {
   const std::string caller = requests_.authorizer().describe(caller_of(joining.reply));
-  return [this, caller, names_features = joining.names_features, reply = std::move(joining.reply)](
+  return [this, caller, reply = std::move(joining.reply)](
              const Status& status, ReplicaId id, const members::EndedTransactions&) mutable {
     if (!status.ok()) {
       return send_failure(reply, &kv_join_result::kv_join_result_u, status, cluster_.self);
@@ -328,7 +325,7 @@ members::Editor::Done MemberService::answer_to(Joining& joining) {
     ok.lease_ms = cluster_.lease_ms;
     ok.slot = editor_.slot();
     ok.list = wire.list();
-    if (names_features) ok.extension = {1, {requests_.coordination().level()}};
+    ok.extension = {1, {level_()}};
     reply.send(result);
   };
 }

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "os/net/resolver.h"
 #include "rpc/reply.h"
 #include "server/api/requests.h"
@@ -29,6 +29,7 @@ class MemberService {
         editor_(editor),
         resolver_(resolver),
         proof_(terms.proof),
+        level_(terms.level),
         witness_(cluster_, resolver, std::move(terms)) {}
 
   void members(const kv_members_args& args, rpc::Reply<kv_members_result> reply);
@@ -40,8 +41,7 @@ class MemberService {
   struct Joining {
     ReplicaAddress member;  // only the id is set before the proof
     DiskId disk;
-    bool names_features = false;
-    Features features = 0;
+    Release release = 0;
     rpc::Reply<kv_join_result> reply;
     bool needs_proof = true;  // if not, its address only confirms the guess of its id
   };
@@ -52,7 +52,7 @@ class MemberService {
   void refuse_join(Joining& joining, const std::string& why);
   void deny_join(Joining& joining, const Status& cause);
   void join_by_name(const kv_named_join& named, JoiningPtr joining);
-  Status check_features(const Joining& joining) const;
+  Status check_release(const Joining& joining) const;
   void let_join(Joining& joining);
   members::Editor::Done answer_to(Joining& joining);
 
@@ -61,6 +61,7 @@ class MemberService {
   members::Editor& editor_;
   net::Resolver& resolver_;
   const JoinProof proof_;
+  const std::function<Level()> level_;
   JoinWitness witness_;
   std::map<std::uint64_t, JoiningPtr> looked_up_;  // at most Resolver::kLookupsMax wait for long
   std::uint64_t look_ups_ = 0;

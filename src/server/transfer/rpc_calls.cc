@@ -30,14 +30,7 @@ void RpcCalls::state_changes(ReplicaId to, const protocol::ChangesWanted& wanted
 
 void RpcCalls::change_list(ReplicaId to, const protocol::ListRequest& request,
                            Done<protocol::ListAnswer> done) {
-  peers_.call(wire::kChangeList, to, request, [to, done = std::move(done)](auto called) {
-    if (called.is_older_release) {
-      called.status = Status::unavailable(
-          name_of(to) +
-          ": it runs an older version, which keeps the members that it was created with");
-    }
-    done(std::move(called));
-  });
+  peers_.call(wire::kChangeList, to, request, std::move(done));
 }
 
 void RpcCalls::probe(const ReplicaAddress& address, std::function<void(bool answers)> done) {

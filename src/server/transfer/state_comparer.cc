@@ -161,7 +161,7 @@ void StateComparer::ask(const env::PeerState& peer) {
                  if (hashed.status.ok() && hashed.answer.position == position_) {
                    hashes_[id] = hashed.answer.hash;
                    if (own_.ok()) longest_delay_ = environment_.loop.now() - hashed_at_;
-                 } else if (!hashed.is_older_release) {
+                 } else {
                    is_complete_ = false;
                  }
                  end_if_complete();

@@ -27,11 +27,6 @@ bool is_plain(const std::string& name) {
          std::all_of(name.begin(), name.end(), is_plain_character);
 }
 
-template <typename Answer>
-std::string reason_of(const env::Called<Answer>& failed) {
-  return failed.is_older_release ? "its release does not send its state" : failed.status.reason();
-}
-
 }  // namespace
 
 StateFetcher::StateFetcher(Environment environment) : environment_(std::move(environment)) {}
@@ -98,7 +93,7 @@ void StateFetcher::ask_files() {
         if (files.status.ok()) return begin(files.answer);
         lacks_room_ = false;
         const bool is_late = environment_.timers.now() + kAttemptPause >= late_at;
-        if (!is_late || !environment_.peers.is_up(source_)) return fail(reason_of(files));
+        if (!is_late || !environment_.peers.is_up(source_)) return fail(files.status.reason());
         retry_timer_ = environment_.timers.after(kAttemptPause, [this] {
           retry_timer_ = 0;
           ask_files();
@@ -160,7 +155,7 @@ void StateFetcher::ask_part(std::uint32_t size) {
       [this, alive = std::weak_ptr<bool>(alive_), attempt = attempt_, size](auto part) {
         if (alive.expired() || attempt != attempt_) return;
         is_waiting_ = false;
-        if (!part.status.ok()) return fail(reason_of(part));
+        if (!part.status.ok()) return fail(part.status.reason());
         if (part.answer.data.size() != size) return fail("it sends parts of another size");
         take(std::move(part.answer.data));
         read_on();

@@ -47,7 +47,7 @@ void PeerRequest::fields(auto& io, auto& it) {
   const auto message = [&]<typename Exchange>() {
     message_fields<typename Exchange::Request>(io, it.message);
   };
-  if (it.phase != 0 && !with_exchange(it.phase, message)) io.fail("a message of an unknown kind");
+  if (!with_exchange(it.phase, message)) io.fail("a message of an unknown kind");
 }
 
 void PeerAnswer::fields(auto& io, auto& it) {
@@ -55,7 +55,7 @@ void PeerAnswer::fields(auto& io, auto& it) {
   const auto message = [&]<typename Exchange>() {
     message_fields<typename Exchange::Answer>(io, it.message);
   };
-  if (it.phase != 0 && !with_exchange(it.phase, message)) io.fail("an answer of an unknown kind");
+  if (!with_exchange(it.phase, message)) io.fail("an answer of an unknown kind");
 }
 
 bool_t xdr_rput_args(XDR* stream, RputArgs* args) { return rpc::xdr_fields(stream, args); }

@@ -13,8 +13,8 @@
 #include "base/limits.h"
 #include "base/recent.h"
 #include "base/xdr.h"
-#include "model/cluster/features.h"
 #include "model/cluster/lineage.h"
+#include "model/cluster/release.h"
 #include "model/restore/messages.h"
 #include "replication/admission/meeting.h"
 #include "replication/protocol/list_change.h"
@@ -43,10 +43,10 @@ struct Envelope {  // kv_envelope
   }
 };
 
-// A request of a protocol (kv_peer_message), or a hello.
+// A request of a protocol (kv_peer_message).
 struct PeerRequest {
-  std::uint32_t phase = 0;       // a kv_phase; 0: a hello
-  protocol::MessagePtr message;  // null for a hello
+  std::uint32_t phase = 0;  // a kv_phase
+  protocol::MessagePtr message;
   static void fields(auto& io, auto& it);
 };
 // The answer to a request (kv_peer_answer).
@@ -67,9 +67,9 @@ struct HashedState {  // kv_state_hash
   static void fields(auto& io, auto& it) { io(it.hash, it.position, it.keys); }
 };
 
-struct FeatureList {  // kv_features
-  Features features = 0;
-  static void fields(auto& io, auto& it) { io(it.features); }
+struct ReleaseNumber {  // kv_features: a release, or a level
+  Release number = 0;
+  static void fields(auto& io, auto& it) { io(it.number); }
 };
 
 struct ReportWanted {  // kv_report_args
@@ -148,8 +148,8 @@ inline constexpr auto kStatePart = peer_procedure<env::StatePartWanted, env::Sta
 inline constexpr auto kHashState = peer_procedure<HashWanted, HashedState>(HASH_STATE);
 inline constexpr auto kChangeList =
     peer_procedure<protocol::ListRequest, protocol::ListAnswer>(CHANGE_LIST);
-inline constexpr auto kFeatures = peer_procedure<FeatureList, FeatureList>(FEATURES);
-inline constexpr auto kRaiseLevel = peer_procedure<FeatureList, FeatureList>(RAISE_LEVEL);
+inline constexpr auto kFeatures = peer_procedure<ReleaseNumber, ReleaseNumber>(FEATURES);
+inline constexpr auto kRaiseLevel = peer_procedure<ReleaseNumber, ReleaseNumber>(RAISE_LEVEL);
 inline constexpr auto kReport = peer_procedure<ReportWanted, Report>(REPORT);
 inline constexpr auto kPeerRecent = peer_procedure<ReportWanted, Recent>(PEER_RECENT);
 inline constexpr auto kPeerNotes = peer_procedure<ReportWanted, Notes>(PEER_NOTES);
@@ -159,8 +159,7 @@ inline constexpr auto kPeerRestore =
 inline constexpr auto kStateChanges =
     peer_procedure<protocol::ChangesWanted, protocol::ChangesPart>(STATE_CHANGES);
 
-// The procedures that only some replicas serve. The others refuse them with KV_UNAVAILABLE, since
-// PROC_UNAVAIL would mean an older release.
+// The procedures that only some replicas serve. The others refuse them with KV_UNAVAILABLE.
 inline constexpr std::tuple kOptionalProcedures = {kStateFiles, kStatePart,    kHashState,
                                                    kChangeList, kStateChanges, kRaiseLevel};
 

@@ -2,13 +2,14 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "replication/twopc/twopc_messages.h"
 
 namespace rkv::wire {
 
-static_assert(kFeatureFeatures == KV_FEATURE_FEATURES);
-static_assert(kFeatureStateChanges == KV_FEATURE_STATE_CHANGES);
+static_assert(kRelease050 == 2 * KV_FEATURE_STEPS - 1);
+static_assert(kRelease060 == 2 * KV_FEATURE_VERSIONS - 1);
+static_assert(kLevel050 == (KV_FEATURE_LEASES | KV_FEATURE_LARGE));
 static_assert(kKeySizeMax == KV_KEY_MAX);
 static_assert(kValueSizeMax == KV_VALUE_MAX);
 static_assert(kCommandSizeMax == KV_COMMAND_MAX);
@@ -26,7 +27,6 @@ static_assert(kDelRangeMax == KV_DEL_RANGE_MAX);
 static_assert(kEntriesMax == KV_ENTRIES_MAX);
 static_assert(kPageSizeMax == KV_PAGE_MAX);
 static_assert(kTokenSizeMax == KV_TOKEN_MAX);
-static_assert(kFeatureLarge == KV_FEATURE_LARGE);
 static_assert(kLargeBounds.key_size == KV_LARGE_KEY_MAX);
 static_assert(kLargeBounds.value_size == KV_LARGE_VALUE_MAX);
 static_assert(kLargeBounds.command_size == KV_LARGE_COMMAND_MAX);

@@ -388,8 +388,8 @@ std::string SegmentedLog::name_in(const Files& files, SegmentNumber segment) con
 
 void SegmentedLog::reuse_or_remove(Files& files, SegmentNumber segment) {
   const SegmentFile& file = files.at(segment);
-  const bool fits = options_.reuses_files && file.size == options_.segment_size &&
-                    file.end_sector != 0 && ready_segment_ + 1 - segment < kFormerDistanceMax;
+  const bool fits = file.size == options_.segment_size && file.end_sector != 0 &&
+                    ready_segment_ + 1 - segment < kFormerDistanceMax;
   const bool is_wanted = fits && ready_segment_ < begun_segment_ + kSparesMax && has_room();
   return is_wanted ? reuse(files, segment) : remove(files, segment);
 }

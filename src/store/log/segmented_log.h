@@ -49,8 +49,6 @@ class SegmentedLog final : public env::LogDevice {
     // Returns the bytes that other components are about to write to this disk. has_room() leaves
     // room for them. Null: none.
     std::function<std::uint64_t()> planned_by_others;
-    // Whether files become new segments. The first 0.1.0 refuses a log with such files.
-    bool reuses_files = true;
     // Called once, if a write failed, or the creation or removal of a file. The content of the disk
     // is then unknown and the log writes no more. The handler should end the process.
     std::function<void(const Status& failure)> fatal;

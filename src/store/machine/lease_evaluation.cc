@@ -17,15 +17,15 @@ LeaseEvaluation refused_lease_command(Applied::Outcome outcome, std::string reas
   return {{outcome, 0, 0, std::make_shared<const std::string>(std::move(reason))}};
 }
 
-// The proposer has asked the members of one list. Another list may have a member without the
-// features.
+// The proposer has asked the members of one list. Another list may have a member of an older
+// release. Each level has all bits of the levels below it.
 LeaseEvaluation raise_level(const Command& command, const Store& store) {
   if (command.position != store.members().slot) {
     return refused_lease_command(Applied::Outcome::kInvalid, "the members have changed meanwhile");
   }
   LeaseEvaluation result;
   result.others.marks = store.coordination().marks();
-  result.others.marks->level |= command.features;
+  result.others.marks->level |= command.level;
   return result;
 }
 

@@ -8,7 +8,7 @@
 #include "base/limits.h"
 #include "base/thresholds.h"
 #include "base/xdr.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "model/kv/command.h"
 #include "model/kv/row_memory.h"
 #include "store/files/format.h"
@@ -23,10 +23,9 @@ std::string above(Position position, Position last) {
 }
 
 // A summary of another position is left over: an older program has written the state since. Only
-// the level kFeatureLarge has the keys of leases in records of their own.
+// kLevel050 or above has the keys of leases in records of their own.
 bool may_skip_entries(const RocksDatabase::Content& content, const kv::Summary& summary) {
-  const bool knows_leased_keys =
-      content.leases.rows().empty() || (content.marks.level & kFeatureLarge) != 0;
+  const bool knows_leased_keys = content.leases.rows().empty() || content.marks.level >= kLevel050;
   return summary.position == content.summary.position && knows_leased_keys &&
          kv::memory_of_rows(summary.keys, summary.key_bytes) + summary.value_bytes >
              thresholds().small_state_bytes;

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "model/cluster/features.h"
+#include "model/cluster/release.h"
 #include "os/posix/allocator.h"
 #include "store/files/format.h"
 #include "store/rocks/rocks_hasher.h"
@@ -49,7 +49,7 @@ RocksStore::RocksStore(const Options& options, std::unique_ptr<RocksDatabase> da
       post_(options.post),
       warn_(options.warn),
       replies_(std::move(content.replies)),
-      notes_leased_keys_((coordination().marks().level & kFeatureLarge) != 0),
+      notes_leased_keys_(coordination().marks().level >= kLevel050),
       alive_(std::make_shared<bool>(true)),
       database_(std::move(database)),
       history_folder_(options.directory, "history"),
@@ -196,7 +196,7 @@ void RocksStore::apply_at(Position position, const std::vector<kv::Change>& chan
   for (const kv::ReplyChange& change : others.replies) apply(change);
   if (others.epoch) part.add_epoch(*others.epoch);
   if (others.members) part.add_members(*others.members);
-  if (others.marks && (others.marks->level & kFeatureLarge) != 0 && !notes_leased_keys_) {
+  if (others.marks && others.marks->level >= kLevel050 && !notes_leased_keys_) {
     note_all_leased_keys();
   }
 }

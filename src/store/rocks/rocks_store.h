@@ -146,7 +146,7 @@ class RocksStore final : public kv::CachedStore {
   const std::function<void(std::function<void()>)> post_;
   const std::function<void(const std::string& line)> warn_;
   std::map<kv::ReplyId, kv::Reply> replies_;
-  bool notes_leased_keys_;  // the state has the level kFeatureLarge
+  bool notes_leased_keys_;  // the state has kLevel050, or a higher one
   ChangeParts unfrozen_;    // changes applied since the last freeze()
   ChangeParts frozen_;      // changes before it, since the last write_frozen()
   // The positions above durable() that remove keys, and the bytes that this takes on disk.

@@ -180,13 +180,12 @@ void ReplicaService::serve(const client::AskStatus&, Done<client::AskStatus> don
   status.leader = manager.role().leader;
   status.applied = manager.store().applied();
   status.paxos = client::PaxosStatus();
-  status.counters = {{kFeaturesCounter, kFeatureSteps}};
   status.server = std::to_string(index);
   done(status);
 }
 
 void ReplicaService::serve(const client::TryHealth& request, Done<client::TryHealth> done) const {
-  const client::HealthTrial trial{true, false, std::to_string(index)};
+  const client::HealthTrial trial{false, std::to_string(index)};
   const auto reply = [trial, done](const Status& it) { it.ok() ? done(trial) : done(it); };
   if (!request.writes) return manager.when_readable({}, reply);
   manager.write({CommandKind::kDel, {}, "no key", {}},

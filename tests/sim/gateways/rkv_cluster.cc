@@ -104,7 +104,7 @@ RkvCluster::RkvCluster(World& world, std::size_t ordinal, std::function<void()> 
   for (int i = 0; i < kReplicas; ++i) nodes_.push_back(std::make_unique<Node>(*this, i));
   kv::Command level;
   level.kind = kv::Command::Kind::kLevel;
-  level.features = kFeatureLeases | kFeatureLarge;
+  level.level = kLevel060;
   append(level);
 }
 

@@ -258,7 +258,7 @@ class Run {
   void hold_lease(Duration ttl) {
     if (!world_.has_leader()) return;
     kv::Command level{kv::Command::Kind::kLevel, {}, {}, {}};
-    level.features = kFeatureLeases;
+    level.level = kLevelOfLeases;
     world_.write(level);
     const TimePoint sent = world_.now();
     world_.write(kv::Command::of_lease(kv::Command::Kind::kGrant,

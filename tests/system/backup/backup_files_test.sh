@@ -90,7 +90,7 @@ expect_status 0 "$RKV" put user/2 c
 expect_status 0 "$RKV" load --replace unhashed.dump
 expect_equal 'the keys' "$("$RKV" ls)" $'order/1\nuser/1'
 
-if needs_release last 'dumps go both ways between this rkv and the released one'; then
+if needs_release 'dumps go both ways between this rkv and the released one'; then
   old_rkv=$released_build/rkv
   expect_status 0 "$old_rkv" load user.dump
   expect_status 0 "$old_rkv" dump --from $'\x01' --to z old.dump

@@ -1,17 +1,15 @@
-"""A cluster, its former self, and new clusters at its addresses. RELEASED_RKVD is that of 0.4.0."""
+"""A cluster, its former self, and new clusters at its addresses."""
 
 import os
 import shutil
 import subprocess
 import time
-import unittest
 
 from lasting_clients import Gateway, addresses
 from live_restore_harness import BACKUP, Cluster, kill
 from tls_harness import (Case, as_client, certificate, free_port, main, peer_options, tls_options,
                          wait_until, write)
 
-RELEASED = os.environ.get('RELEASED_RKVD')
 IDLE_S = 7.5  # longer than a client relies on a doubtful choice
 SLOW_ANSWER_S = 0.3
 
@@ -83,18 +81,6 @@ class FormerSelves(Case):
         copy = self.single()
         self.assertIn('not the present one', self.rkv(0, copy, 'restore', '--yes', BACKUP))
         self.assertIn('two clusters answer', self.rkv(3, [source, copy], 'get', 'key'))
-
-    @unittest.skipUnless(RELEASED, 'it needs release 0.4.0')
-    def test_back_to_the_release_and_forward_again(self):
-        cluster = Cluster.with_backup(self)
-        left = self.leave_behind(cluster)
-        cluster.restart(RELEASED)
-        cluster.change()
-        cluster.restart()
-        left.start(program=RELEASED).wait_for_log('replica 1 is down')
-        self.assertEqual(self.rkv(0, [left, *cluster.replicas], 'get', 'later'), '3')
-        kill(left)
-        left.start().wait_for_log('has missed a restore')
 
     def test_founders_that_have_lost_their_disks(self):
         cluster = Cluster.with_backup(self, count=2)

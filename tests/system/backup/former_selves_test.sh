@@ -5,5 +5,4 @@
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-! needs_release 0.4.0 'former ids and release 0.4.0' || export RELEASED_RKVD=$released_build/rkvd
 RKV_TIMEOUT=$deadline exec python3 -B "$(dirname "$0")/former_selves.py" "$@"

@@ -33,7 +33,7 @@ expect_status 0 rkv backup monday.dump
 step 'status and releases'
 run_recipe 'rkv status'
 run_recipe 'rkv status --all'
-expect_match 'the status' "$output" 'features'
+expect_match 'the status' "$output" 'at the level of 0.6.0'
 run_recipe 'rkvd --version'
 version=${output#rkvd }
 run_recipe 'rkv -w json status'

@@ -87,7 +87,7 @@ step "another file at the same path: a member's db, and a dump with the same hea
 expect_that_it_knows_its_file "$RKVD" db
 expect_equal 'the header' "$(head -n 1 second.dump)" "$(head -n 1 first.dump)"
 expect_that_it_knows_its_file "$RKVD" dump --replication 2pc
-if needs_release 0.3.0 'the same for directories that 0.3.0 has restored'; then
+if needs_release 'the same for directories that 0.5.0 has restored'; then
   for ending in db snapshot dump; do
     expect_that_it_knows_its_file "$released_build/rkvd" "$ending"
   done

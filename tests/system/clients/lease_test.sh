@@ -37,7 +37,7 @@ restart_all_after() {   # milliseconds
   launch_all
 }
 
-without_level begin_replicas --replication paxos
+begin_replicas --replication paxos
 
 step 'a cluster that has never had a lease'
 expect_status 0 rkv lease list
@@ -52,12 +52,7 @@ for words in lease 'lease grant' 'lease grant 0' 'lease grant 5x' 'lease show xy
   expect_status 2 rkv $words
 done
 
-step 'the first lease needs all replicas, and later ones do not'
-kill_replicas 3
-expect_status 3 rkv --timeout 2 lease grant 600
-expect_match 'the error' "$error" 'leases or compactions needs all members'
-launch 3
-wait_for_cluster
+step 'leases need only a majority'
 lease=$(wait_until "$deadline" rkv lease grant 600 2>/dev/null) || fail 'no lease is granted'
 kill_replicas 3
 other=$(rkv lease grant 600) || fail 'no second lease is granted'

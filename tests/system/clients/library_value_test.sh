@@ -1,5 +1,5 @@
 #!/bin/bash
-# A lock with a value, beside rkv lock of 0.4.0 and the gateway's Lock, and across restores. The
+# A lock with a value, beside rkv lock of 0.5.0 and the gateway's Lock, and across restores. The
 # observer of the example shows no waiter, no former holder and no restored key.
 # needs: g++ etcdctl curl
 # timeout: 240
@@ -11,7 +11,7 @@
 
 lock=scheduler/leader
 old_rkv=$RKV
-! needs_release 0.4.0 'the other waiters are of 0.4.0' || old_rkv=$released_build/rkv
+! needs_release 'the other waiters are of 0.5.0' || old_rkv=$released_build/rkv
 make_there install
 build_program holder "$repository/tests/system/clients/library_holder.cc"
 build_program election "$examples/election.cc"
@@ -46,7 +46,7 @@ expect_holds() {   # name
   eventually has_content "$1" holds
 }
 
-step 'the queue: librkv, 0.4.0, librkv that dies, the gateway, librkv'
+step 'the queue: librkv, 0.5.0, librkv that dies, the gateway, librkv'
 start_holder first; first=$pid
 expect_holds first
 start_old_lock old

@@ -1,7 +1,7 @@
-"""order.py ADDRESS write|steps|keys: the order of the events of a Txn.
+"""order.py ADDRESS write|read: the order of the events of a Txn.
 
-"write" makes the changes beside a running watch, and notes them in the file "orders". The others
-read them from the history, and expect the order of the steps or that of the keys.
+"write" makes the changes beside a running watch, and notes them in the file "orders". "read"
+reads them from the history, and expects the order of the steps.
 """
 
 import itertools
@@ -52,9 +52,9 @@ def write(address):
         json.dump(orders, file)
 
 
-def read(address, arrange):
+def read(address):
     with open('orders') as file:
-        orders = [[revision, arrange(keys)] for revision, keys in json.load(file)]
+        orders = json.load(file)
     watch = watch_from(address, orders[0][0])
     expect_equal(orders_until(watch, orders[-1][0]), orders, 'the events')
 
@@ -63,4 +63,4 @@ if __name__ == '__main__':
     if sys.argv[2] == 'write':
         write(sys.argv[1])
     else:
-        read(sys.argv[1], {'steps': list, 'keys': sorted}[sys.argv[2]])
+        read(sys.argv[1])

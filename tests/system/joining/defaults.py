@@ -46,13 +46,16 @@ class Defaults(Case):
         hosts = self.old_cluster()
         loads = [self.load_of_old_client(hosts, each) for each in ('tcp', 'udp')]
         loads.append(self.load_through_gateway(hosts)[1])
-        for how, version in ({}, '0.6.0'), ({'program': OLD_RKVD}, '0.5.0'):
-            for each in hosts:
+        old = {'program': OLD_RKVD}
+        for restarted, how in (hosts[:2], {}), (hosts[:2], old), (hosts, {}):
+            for each in restarted:
                 self.restart(each, hosts, **how)
                 for load in loads:
                     self.expect_writes(hosts, load)
-            self.assertEqual({each['version'] for each in self.json_of(hosts, 'status')}, {version})
-            self.rkv(0 if how else DENIED, hosts, 'lease', 'list')
+            if how:
+                self.rkv(0, hosts, 'lease', 'list')
+        self.assertEqual({each['version'] for each in self.json_of(hosts, 'status')}, {'0.6.0'})
+        self.rkv(DENIED, hosts, 'lease', 'list')
         self.assertEqual([load.failures for load in loads], [[], [], []])
 
     def test_a_restore_keeps_versions_once_all_are_upgraded(self):

@@ -1,12 +1,11 @@
-"""The cases of joining_upgrade_test.sh. $RELEASED_BUILD has the programs of 0.4.0."""
+"""The cases of joining_upgrade_test.sh. $RELEASED_BUILD has the programs of 0.5.0."""
 
 import os
 import subprocess
 
 import tls_harness as tls
 from launcher import DEADLINE_S, wait_until
-from named_hosts import JOIN_DEADLINE_S, Case, names_of
-from shifted_clock import give_clock, set_clock
+from named_hosts import Case, names_of
 
 OLD_RKVD, OLD_RKV = (f'{os.environ["RELEASED_BUILD"]}/{name}' for name in ('rkvd', 'rkv'))
 FILE_MAY_GO = '--replicas .*may go'
@@ -50,7 +49,6 @@ class Upgrade(Case):
         file, old_options = self.start_old_cluster(hosts)
         load = self.start_load(hosts, DEADLINE_S)
         self.assertNotRegex(self.status_text(hosts), FILE_MAY_GO)
-        self.assertIn('--replicas', self.refusal_without_file(hosts[0], old_options[hosts[0]]))
 
         self.roll(hosts, load, lambda host: host.up(*old_options[host]))
         wait_until(lambda: not self.assertRegex(self.status_text(hosts), FILE_MAY_GO),
@@ -62,13 +60,6 @@ class Upgrade(Case):
         self.replace_disk(hosts[0], hosts)
         self.expect_writes(hosts, load)
         self.assertEqual(self.status_of(hosts[0])['cluster'], tls.CLUSTER_ID)
-
-    def refusal_without_file(self, host, old_options):
-        """The host has no stored addresses yet. It goes on with 0.4.0 afterwards."""
-        host.stop()
-        said = host.run(2, '--name', host.name, '--join', host.join)
-        host.launch(*old_options, program=OLD_RKVD)
-        return said
 
     def test_a_cluster_of_member_add(self):
         # rkvd-join makes such a cluster, and leaves --id and --join in the options.
@@ -88,49 +79,6 @@ class Upgrade(Case):
         for each in hosts[2], first:
             self.replace_disk(each, hosts)
             self.expect_writes(hosts, load)
-
-    def test_a_founder_and_its_joiners_go_back(self):
-        hosts = self.found(self.hosts())
-        self.replace_disk(hosts[2], hosts)
-        load = self.start_load(hosts, DEADLINE_S)
-        self.roll(hosts, load, lambda host: host.launch('--join', host.join, program=OLD_RKVD))
-        self.assertEqual({each['version'] for each in self.json_of(hosts, 'status')}, {'0.4.0'})
-        self.expect_keys(hosts)
-
-    def write_all_that_is_new(self, hosts):
-        """Leaves former ids, a host's new id, a clock's jump and the order of steps on disk."""
-        self.rkv(0, hosts, 'put', '--ttl', 3600, 'new/leased', 'kept')
-        self.rkv(0, hosts, 'backup', 'all.dump')
-        self.rkv(0, hosts, '--timeout', JOIN_DEADLINE_S, 'restore', '--yes', 'all.dump')
-        self.replace_disk(hosts[0], hosts)
-        set_clock(hosts[1], -3600)
-        self.rkv(0, hosts, 'put', 'new/undone', 'kept')
-        hosts[1].wait_for_log('the clock (has jumped|was set back)')
-        set_clock(hosts[1], 0)
-        tls.write('steps', 'put new/undone mistake\nput new/added mistake\n')  # not in key order
-        self.rkv(0, hosts, 'txn', 'steps')
-        self.rkv(0, hosts, 'undo', '--yes', self.json_of(hosts, 'get', 'new/undone')['modified'])
-
-    def test_back_after_all_that_is_new(self):
-        hosts = [give_clock(each) for each in self.hosts()]
-        _, old_options = self.start_old_cluster(hosts)
-        before = self.start_load(hosts, DEADLINE_S)
-        self.roll(hosts, before, lambda host: host.up(*old_options[host]))
-        self.roll(hosts, before, lambda host: host.up())
-        before.stop()  # the restore would take its later writes back
-        self.write_all_that_is_new(hosts)
-        self.expect_keys(hosts, before.acknowledged)
-
-        _, load = self.load_through_gateway(hosts)
-        self.roll(hosts, load, lambda host: host.launch('--join', host.join, program=OLD_RKVD))
-        self.assertEqual({each['version'] for each in self.json_of(hosts, 'status')}, {'0.4.0'})
-        self.assertEqual(self.old_rkv(hosts, 'get', '--prefix', 'new/'),
-                         'new/leased\tkept\nnew/undone\tkept\n')
-        self.assertIn('new/undone', self.old_rkv(hosts, 'log', '--prefix', 'new/'))
-        self.old_rkv(hosts, 'backup', 'old.dump')
-        self.roll(hosts, load, lambda host: host.up())
-        load.stop()
-        self.rkv(0, hosts, 'status', '--state-hash')
 
     def test_an_old_client_passes_an_empty_first_server(self):
         hosts = self.found(self.hosts(2))

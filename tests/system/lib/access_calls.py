@@ -158,7 +158,7 @@ def remove_member(number):
 
 
 def join(number):
-    return 'JOIN', words(number) + bytes(range(1, 17)) + words(1) + hypers(0xff)
+    return 'JOIN', words(number) + bytes(range(1, 17)) + words(1) + hypers((1 << 21) - 1)
 
 
 def greet(founder=''):

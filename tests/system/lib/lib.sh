@@ -76,20 +76,15 @@ commit_of() {   # name
 }
 
 # Sets $released_commit, and $released_build to the folder where make check puts rkv and rkvd of
-# that release. If git lacks the commit, it fails, and tests/run.py counts the step as skipped.
-needs_release() {   # name, or "last"; the step
-  if [[ $1 == last ]]; then
-    released_commit=${RELEASED:-$(commits_since 0.1.0 | tail -n 1)}
-  else
-    released_commit=$(commit_of "$1")
-  fi
-  [[ -n $released_commit ]] || fail "there is no release $1"
+# the last release. If git lacks the commit, it fails, and tests/run.py counts the step as skipped.
+needs_release() {   # the step
+  released_commit=$(commits_since 0.1.0 | tail -n 1)
   released_build=$repository/build/released/$released_commit
   if ! git -C "$repository" cat-file -e "$released_commit" 2>/dev/null; then
-    echo "SKIPPED: $2: needs the commit $released_commit"
+    echo "SKIPPED: $1: needs the commit $released_commit"
     return 1
   fi
-  step "$2"
+  step "$1"
 }
 
 # Ends a test that has skipped its only step.
@@ -293,12 +288,6 @@ start_cluster() {   # count, rkvd options...
   wait_until "$deadline" all_connected || fail 'the replicas do not find one another'
   stops_at_end=1
   ! made_small || make_cluster_large
-}
-
-# Runs a command that creates a cluster. That cluster has no level, as if a release before 0.4.0 had
-# created it.
-without_level() {   # command...
-  RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=members_before_founding=fail "$@"
 }
 
 # Ends the replicas that run with SIGTERM. Their data stays.

@@ -5,7 +5,7 @@
 declare -A input_of_client=() process_of_client=()
 
 client_names=(present)
-! needs_release last 'a client of the last release runs too' || client_names+=(released)
+! needs_release 'a client of the last release runs too' || client_names+=(released)
 
 start_clients() {   # servers
   local name program input

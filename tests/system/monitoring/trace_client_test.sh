@@ -6,7 +6,4 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-traces=$repository/tests/system/monitoring/traces.py
-python3 -B "$traces" Tries Words || exit
-needs_release 0.4.0 'a cluster with a replica of 0.4.0' || exit 0
-OLD_RKVD=$released_build/rkvd python3 -B "$traces" FirstReleaseWithTrace
+python3 -B "$repository/tests/system/monitoring/traces.py" Tries Words

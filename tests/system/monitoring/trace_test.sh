@@ -15,5 +15,3 @@ if unshare --time --boottime 1 --fork true 2>/dev/null; then
 else
   echo 'SKIPPED: clocks that are minutes apart: needs a time namespace'
 fi
-needs_release 0.3.0 'a cluster with an older replica' || exit 0
-OLD_RKVD=$released_build/rkvd traces OlderReplica

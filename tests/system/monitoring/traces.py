@@ -470,22 +470,4 @@ class Clocks(Case):
         self.assertLess(max(it['ms'] for it in commit['steps'] + chosen['steps']), 60_000)
 
 
-class OlderReplica(Case):
-    def test_it_is_named_and_its_messages_are_shown(self):
-        replicas = self.cluster(2, *TWO_PC)
-        self.restart(replicas, replicas[1], program=os.environ['OLD_RKVD'])
-        trace = self.trace(replicas[0], 'put', 'k', 'v')
-        self.expect_order(trace, ('prepare', 1, 2), ('vote', 2, 1), ('commit', 1, 2), ('ack', 2, 1))
-        self.assertRegex(notes_of(trace)[0], 'replica 2 is not in the trace: .* before 0.4.0')
-        self.expect_order(self.trace(replicas[1], 'put', 'k', 'v'), ('prepare', 2, 1),
-                          ('vote', 1, 2))
-
-
-class FirstReleaseWithTrace(Case):
-    def test_the_client_names_a_failed_condition(self):
-        replicas = self.cluster(2, *TWO_PC)
-        self.restart(replicas, replicas[1], program=os.environ['OLD_RKVD'])
-        self.expect_failed_conditions(replicas[1])
-
-
 tls.main()

@@ -87,11 +87,7 @@ for replication in 2pc forward; do
   a_damaged_sender_is_left
 done
 
-needs_release last 'a new replica joins released members, and a released one joins' || exit 0
-if [[ $released_commit == "$(commit_of 0.1.0-first)" ]]; then
-  echo 'SKIPPED: the first 0.1.0 has no --join'
-  exit 0
-fi
+needs_release 'a new replica joins released members, and a released one joins' || exit 0
 old_rkvd=$released_build/rkvd
 RKVD=$old_rkvd new_cluster 2pc
 name_member 3 1 add
@@ -101,8 +97,10 @@ put_keys 2 meanwhile 10 10
 launch_again 3
 await_member 3 add
 expect_values_at 3 meanwhile.keys
-new_cluster 2pc
-name_member 3 1 add
-RKVD=$old_rkvd launch_new 3 1
-await_member 3 add
+kill_replicas 1
+launch_again 1
+wait_until "$deadline" takes_a_put 1 || fail 'replica 1 takes no put'
+name_member 4 1 add
+RKVD=$old_rkvd launch_new 4 1
+await_member 4 add
 expect_values_at 3 first.keys

@@ -9,7 +9,7 @@ import launcher
 import store_cluster as store
 from launcher import wait_until
 from shifted_clock import give_clock, set_clock
-from undo_harness import Case, Terminal, quiet_second, run_advice
+from undo_harness import Case, Terminal, quiet_second
 
 DAY_S = 86400
 
@@ -137,25 +137,6 @@ class Redis(Case):
             set_clock(server, shift_s)
             self.rkv(server, 'put', 'k', shift_s)
             self.assertAlmostEqual(server.status().counters['epoch'], time.time(), delta=60)
-
-
-class Release(ClockCase):
-    """OLD_RKVD in the environment is release 0.4.0."""
-
-    def test_its_corrected_clock_decides_nothing_and_it_takes_a_directory_back(self):
-        replica, = self.cluster([3600], program=os.environ['OLD_RKVD'])
-        self.make_mistake(replica)
-        set_clock(replica, 0)
-        self.expect_refusal(replica, quiet_second())
-        for program in None, os.environ['OLD_RKVD']:
-            replica.stop()
-            replica.launch(program=program).wait_to_serve()
-        revision = replica.status().applied
-        terminal = Terminal(replica, 'del', '--prefix', 'k/')
-        self.assertEqual(terminal.finish(), 0)
-        self.assertIn('k/good', self.rkv(replica, 'dump', '--at', revision))
-        self.assertIn('del 2 keys', self.rkv(replica, 'undo'))
-        self.assertIn('2 keys put', run_advice(terminal.text, 'take it back', '--yes'))
 
 
 if __name__ == '__main__':

@@ -5,6 +5,4 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-python3 -B "$repository/tests/system/store/clocks.py" Times Age Redis || exit
-needs_release 0.4.0 'a wrong clock at an older replica' || exit 0
-OLD_RKVD=$released_build/rkvd python3 -B "$repository/tests/system/store/clocks.py" Release
+python3 -B "$repository/tests/system/store/clocks.py" Times Age Redis

@@ -1,7 +1,6 @@
 #!/bin/bash
 # The history on disk: watches and reads at a revision go on after a restart of all replicas, after
-# a crash in a save, and after a compaction. After an older release or damage it is shorter, and
-# never wrong.
+# a crash in a save, and after a compaction. After damage it is shorter, and never wrong.
 # timeout: 300
 # also made small
 # shellcheck disable=SC2154 # variables of the libraries
@@ -39,7 +38,7 @@ restart_all() {
   eventually all_connected
 }
 
-without_level begin_replicas --history-mb 1
+begin_replicas --history-mb 1
 first=$(field_of position put n 1)
 
 step 'a watch and a read go back behind the memory, and behind a restart of all'
@@ -72,22 +71,6 @@ for failpoint in history_before_write history_after_write store_before_flush; do
   save
   RKV_SERVERS=${address_of_replica[1]} expect_whole_history
   expect_equal 'the first revisions' "$(counters_named history_oldest | sort -u)" 1
-done
-
-for release in 0.3.0 0.2.0; do
-  ! made_small || continue
-  needs_release $release "a replica loses its history with $release; others serve it" || continue
-  kill_replicas 1
-  RKVD=$released_build/rkvd start_replicas 1
-  write_numbers 3
-  save
-  expect_whole_history
-  kill_replicas 1
-  start_replicas 1
-  write_numbers 3
-  save
-  (($(counters_named history_oldest | head -n 1) > first)) || fail 'replica 1 claims all history'
-  expect_whole_history
 done
 
 step 'damage shortens the history of one replica, which goes on'

@@ -17,36 +17,16 @@ expect_file() {   # key, file
   rkv get "$1" | cmp - "$2" || fail "${1:0:20} does not have the value of $2"
 }
 
-way_back_is() {   # text
-  rkv status --all 2>/dev/null | grep -qF "way back of replicas 1, 2, 3: $1"
-}
-
 version_1() {   # arguments of kv_client.py...
   python3 -B "$repository/tests/system/lib/kv_client.py" 127.0.0.1 "${port_of_replica[1]}" "$@"
 }
 
-without_level begin_replicas --replication paxos --log-keep-mb 1
+begin_replicas --replication paxos --log-keep-mb 1
 eventually all_connected
 
-step 'calls within the limits of 0.2.0 leave the way back open, and so do reads'
+step 'an append outgrows 1 MiB'
 expect_status 0 rkv put log @plain
-expect_status 1 rkv get "$longest_key"
-expect_status 0 rkv ls "$longest_key"
-eventually way_back_is 'open to 0.2.0'
-
-step 'the first long value needs all members'
-kill_replicas 3
-error=$(rkv --timeout $((2 * ${TIMEOUT_FACTOR:-1})) put value @longest 2>&1)
-# The outcome is unknown if the timeout cuts the last attempt short.
-expect_match 'the status' "$? $error" '^(3 |4 .*no answer within)'
-expect_match 'the refusal' "$error" 'the value has 3145728 bytes.*needs all members.*replica 3'
-expect_status 1 rkv get value
-start_replicas 3
-eventually all_connected
-
-step 'an append that outgrows 1 MiB raises the level'
 expect_status 0 rkv append log more
-eventually way_back_is 'closed to 0.2.0'
 
 step 'the longest key and value, and a byte more'
 expect_status 0 rkv put "$longest_key" @longest

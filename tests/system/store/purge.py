@@ -143,9 +143,6 @@ class Gateway(PurgeCase):
         *others, down = replicas = self.start(self.make(3))
         revision = self.plant(replicas)
         down.stop()
-        if 'OLD_RKVD' in os.environ:
-            others[1].stop()
-            others.pop().launch(program=os.environ['OLD_RKVD']).wait_to_serve()
         self.serve(others[0])
         self.etcdctl('compact', '--physical', revision)
         self.etcdctl('defrag')

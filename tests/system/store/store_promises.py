@@ -17,13 +17,11 @@ from store_cluster import MIB, names, puts
 RKVD = f'{os.environ["BUILD"]}/failpoints/rkvd'
 MEMORY_MB = 128
 BALLAST = names('ballast/', 2000, 500)  # these keys do not fit into the cache
-LEASES, LARGE = 8, 64  # bits of the level
+LEVEL_060 = (1 << 21) - 1
 
 
 def spawn_small(command, log, env):
-    """A released rkvd does not know the divisor."""
-    divisor = {'RKVD_THRESHOLD_DIVISOR': '64'} if command[0] == RKVD else {}
-    return launcher.spawn(command, log, {**divisor, **(env or {})})
+    return launcher.spawn(command, log, {'RKVD_THRESHOLD_DIVISOR': '64', **(env or {})})
 
 
 class Case(unittest.TestCase):
@@ -312,7 +310,7 @@ class NewCluster(Case):
         wait_until(lambda: replicas[0].status().applied > 0, 'it does not raise its level')
         replicas[2].kill()
         self.rkv(replicas[0], 'lock', 'name', '--', 'true')
-        self.assertEqual(replicas[0].status().counters['level'], LEASES | LARGE)
+        self.assertEqual(replicas[0].status().counters['level'], LEVEL_060)
 
     def test_a_restored_one_raises_its_level(self):
         source, = replicas = self.make(1, '--replication', '2pc')
@@ -321,56 +319,8 @@ class NewCluster(Case):
         self.rkv(source, '--consistency', 'eventual', 'dump', 'plain.dump')
         replicas = self.make(3, '--restore', 'plain.dump')
         store.start_all(replicas)
-        wait_until(lambda: all(each.status().counters['level'] == LEASES | LARGE
+        wait_until(lambda: all(each.status().counters['level'] == LEVEL_060
                                for each in replicas), 'it does not raise its level')
-
-
-class Upgraded(Case):
-    """OLD_RKVD in the environment is release 0.2.0."""
-
-    def upgraded(self, old_founders):
-        replicas = self.make(3)
-        for number, each in enumerate(replicas):
-            self.launch_old(each) if number < old_founders else each.launch()
-        for each in replicas:
-            each.wait_to_serve()
-        replicas[0].rkv('put', 'key', 'value')
-        for each in replicas:
-            each.stop()
-        return self.start(replicas)
-
-    @staticmethod
-    def launch_old(replica):
-        base = replica.base
-        replica.base = base[:base.index('--memory-mb')]
-        replica.launch(program=os.environ['OLD_RKVD'])
-        replica.base = base
-
-    def expect_way_back(self, replicas, level):
-        self.assertEqual({each.status().counters['level'] for each in replicas}, {level})
-        replicas[2].stop()
-        self.launch_old(replicas[2])
-        store.equal_hash(replicas)
-
-    def test_one_older_founder_keeps_the_way_back(self):
-        self.expect_way_back(self.upgraded(1), 0)
-
-    def test_an_unknown_lease_fails_only_its_own_branch(self):
-        replicas = self.upgraded(3)
-        leased = [calls.put_leased_step('leased', 77)]
-        self.assertEqual(replicas[0].ask(calls.txn(then=leased)).status, 'NOT_FOUND')
-        self.assertEqual(replicas[0].status().counters['level'], 0)
-        replicas[0].run([calls.txn([calls.compare('key')], [calls.put_step('key')], leased)])
-        self.expect_way_back(replicas, LEASES)
-
-    def test_the_first_long_append_does_not_depend_on_the_cache(self):
-        replicas = self.upgraded(3)
-        replicas[0].run(puts(['long'], MIB))
-        store.equal_hash(replicas)
-        replicas[0].restart()
-        wait_until(lambda: replicas[0].status().counters['cluster_features'] & LARGE, 'no peers')
-        self.assertEqual(replicas[0].status().counters['level'], 0)
-        self.rkv(replicas[0], 'append', 'long', 'x')
 
 
 if __name__ == '__main__':

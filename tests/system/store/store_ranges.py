@@ -2,8 +2,6 @@
 
 import http.client
 import os
-import re
-import shutil
 import unittest
 
 import access_calls as calls
@@ -136,65 +134,6 @@ class Deletes(RangeCase):
         look()
         self.assertLess(self.read_by(replica, look), MIB / 2)
         wait_until(is_cheap_after_restart, 'the tombstones stay', 3 * DEADLINE_S)
-
-
-class WayBack(RangeCase):
-    """OLD_RKVD in the environment is release 0.3.0."""
-
-    def setUp(self):
-        self.replicas = self.start(self.make(3, '--compare-s', 0, '--log-keep-mb', 1))
-        self.keys, self.rounds = set(), []  # a round: its last revision, keys, and events
-
-    def write(self, replica):
-        """The number and the bytes of all keys stay the same, so their sum reveals nothing."""
-        added = names(f'app/{len(self.rounds)}/', 300)
-        replica.run(puts(added, 2000), 1)
-        replica.run(store.in_transactions(map(calls.del_step, sorted(self.keys))), 1)
-        self.rounds.append((replica.status().applied, added, added + sorted(self.keys)))
-        self.keys = set(added)
-        store.equal_hash(self.replicas)
-        for each in self.replicas:
-            self.check(each)
-
-    def check(self, replica):
-        oldest = replica.status().counters['history_oldest']
-        for number, (revision, keys, _) in enumerate(self.rounds):
-            count = ['get', '--count-only', '--prefix', f'app/{number}/']
-            self.assertEqual(int(self.rkv(replica, *count)), len(self.keys & set(keys)))
-            if revision + 1 < oldest:
-                self.assertEqual(replica.ask(calls.watch('a', 'b', start=revision + 1)).status,
-                                 'REVISION_GONE')
-            elif events := [key for each in self.rounds[number + 1:] for key in each[2]]:
-                self.assertEqual(int(self.rkv(replica, *count, '--at', revision)), len(keys))
-                seen = self.rkv(replica, 'watch', '--prefix', 'app/', '--count', len(events),
-                                '--from-revision', revision + 1)
-                self.assertEqual(re.findall(r'app/\d/\d{7}', seen), events)
-
-    @staticmethod
-    def switch(replica, program, fetches_state=False):
-        replica.stop()
-        if fetches_state:
-            shutil.rmtree(replica.store)
-            replica.store.mkdir()
-        replica.launch(program=program).wait_to_serve(3 * DEADLINE_S)
-        if fetches_state:
-            replica.wait_for_log('the state of replica . is complete')
-
-    def test_no_count_and_no_history_is_wrong(self):
-        old, (*others, changed) = os.environ['OLD_RKVD'], self.replicas
-        self.write(changed)
-        for program, fetches_state in (old, False), (None, False), (old, True):
-            self.switch(changed, program, fetches_state)
-            self.write(changed)
-        for each in others:
-            self.switch(each, old)
-        self.switch(changed, None, fetches_state=True)
-        self.write(changed)
-        for each in others:
-            self.switch(each, None)
-        self.write(changed)
-        for each in self.replicas:
-            wait_until(lambda: tally(each, 'app/') == (300, 300 * 2013), 'it builds no counts')
 
 
 if __name__ == '__main__':

@@ -220,25 +220,5 @@ class Times(Case):
         self.assertEqual(self.undo(leader, revision)[0], {'k/1': 'put'})
 
 
-class Upgrade(Case):
-    """OLD_RKVD in the environment is release 0.3.0."""
-
-    def test_one_upgraded_replica_undoes_a_delete_of_the_release(self):
-        replicas = old, _, new = self.make(3)
-        store.start_all(replicas, program=os.environ['OLD_RKVD'])
-        self.rkv(old, 'put', 'kept', 1)
-        revision = self.write(old, 'put', 'k/1', 'old') + 1
-        terminal = Terminal(old, 'del', '--prefix', 'k/')
-        self.assertEqual((terminal.finish(), terminal.text), (0, 'ok, 1 key removed\n'))
-        for line in 'log', 'du', 'undo 1', 'get --at 1s k':
-            self.assertIn('before 0.4.0', self.ends_with(3, old, *line.split()))
-        self.assertIn('k/1', self.rkv(old, 'dump', '--at', revision - 1))
-        store.equal_hash(replicas)
-        new.restart()
-        self.assertRegex(self.ends_with(3, new, 'purge', '--yes'), 'before 0.4.0.*nothing happened')
-        self.assertEqual(self.undo(old, '--since', revision)[0], {'k/1': 'put'})
-        self.assertEqual(old.status().counters['level'], 0)
-
-
 if __name__ == '__main__':
     unittest.main(verbosity=2)

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What a replica says about itself: its version, its features, its counters as docs/rkvd.8
+# What a replica says about itself: its version, its release and level, its counters as docs/rkvd.8
 # lists them, and who has called it.
 # shellcheck disable=SC2154 # variables of lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
@@ -17,16 +17,15 @@ start_cluster 3 --log-level debug
 version=$("$RKVD" --version | grep -oE '[0-9]+\.[0-9]+\.[0-9]+')
 features=$(json_field "$(counters_at 1)" features)
 
-step 'the replicas learn the features of their peers'
+step 'the replicas learn the releases of their peers'
 ((features & 1)) || fail "the features are '$features'"
 for id in 1 2 3; do
   wait_until "$deadline" has_cluster_features "$id" "$features" || fail "$(counters_at "$id")"
 done
 
-step 'status --all names them'
+step 'a new cluster has the highest level, and status --all says so'
 expect_status 0 "$RKV" -f replicas.conf status --all
-expect_match 'the output' "$output" "features of replicas 1, 2, 3 \(version $version\): features"
-expect_match 'the output' "$output" 'features of all: features, state-changes'
+expect_match 'the output' "$output" "replicas 1, 2, 3: release $version, at the level of 0.6.0"
 
 step 'the manual has every counter'
 for name in $(counters_at 1 | grep -oE '"[a-z_]+":[0-9]' | cut -d '"' -f 2); do
@@ -41,8 +40,19 @@ log=$(<replicas/1/log)
 expect_match 'the log' "$log" 'put color: ok in [0-9]+ us, from 127\.0\.0\.1:[0-9]+ over tcp'
 expect_match 'the log' "$log" 'get color: ok in [0-9]+ us, from 127\.0\.0\.1:[0-9]+ over udp'
 
-step 'a replica that is down names no features'
+step 'a replica that is down names no release'
 kill_replicas 3
 wait_until "$deadline" has_cluster_features 1 0 || fail "$(counters_at 1)"
-expect_status 3 "$RKV" -f replicas.conf status --all
-expect_match 'the output' "$output" 'features of all: none'
+
+step 'a peer before 0.5.0 counts as down in both directions, and the others go on'
+RKVD=$BUILD/failpoints/rkvd RKVD_FAILPOINTS=members_before_naming_release=fail launch 3
+for id in 1 2 3; do
+  wait_until "$deadline" grep -q 'is down: .*replica 3 runs a release before 0.5.0: upgrade it' \
+    "replicas/$id/log" || fail "replica $id does not say it: $(<"replicas/$id/log")"
+done
+wait_until "$deadline" takes_a_put 1 || fail 'the others take no put'
+expect_status 3 "$RKV" -f replicas.conf status
+expect_match 'the status' "$output$error" 'replica 3 runs a release before 0.5.0: upgrade it'
+kill_replicas 3
+start_replicas 3
+wait_until "$deadline" has_cluster_features 1 "$features" || fail "$(counters_at 1)"

@@ -12,7 +12,6 @@ from launcher import wait_until
 from rows import SYNCS, Row, expect
 
 RKV = {'is_rkv_only': True}
-PACED = {'is_rkv_only': True, 'needs_all_upgraded': True}
 TWO_PC = ('--replication', '2pc')
 LOAD_S = 20
 # The part of the capacity that must be acknowledged. A refusal costs processor time, but no link.
@@ -112,7 +111,7 @@ def far_etcdctl(trial, gateway_host):
     expect(value in done.stdout, 'the value is missing')
 
 
-@Row('a lock, syncs of 1.2 s', 1, 5, True, **PACED)
+@Row('a lock, syncs of 1.2 s', 1, 5, True, is_rkv_only=True)
 def lock_with_slow_syncs(trial):
     """The callers keep the disks busy, so a write takes two syncs."""
     with holding_lock(trial):
@@ -124,10 +123,10 @@ def lock_with_slow_syncs(trial):
 
 
 @Row('2pc, 10 x a link, values of 100 KiB', 0, 0.7, options=TWO_PC, settings={'kib': 100},
-     is_alone=True, **PACED)
-@Row('10 x a link, values of 1 MiB', 1, 0.7, settings={'kib': 1024}, **PACED)
-@Row('10 x a link, values of 200 KiB', 1, 0.7, settings={'kib': 200}, **PACED)
-@Row('10 x a link, values of 8 KiB', 1, 0.7, settings={'kib': 8}, **PACED)
+     is_alone=True, is_rkv_only=True)
+@Row('10 x a link, values of 1 MiB', 1, 0.7, settings={'kib': 1024}, is_rkv_only=True)
+@Row('10 x a link, values of 200 KiB', 1, 0.7, settings={'kib': 200}, is_rkv_only=True)
+@Row('10 x a link, values of 8 KiB', 1, 0.7, settings={'kib': 8}, is_rkv_only=True)
 def overload_links(trial, kib):
     """Under 2pc each replica coordinates, over links of its own."""
     trial.hosts.all_links(round_trip_ms=10, mbit=10)
@@ -140,7 +139,7 @@ def overload_links(trial, kib):
     expect_share(trial, rate / capacity)
 
 
-@Row('short puts pass long ones: gateway', 1, 3, **PACED)
+@Row('short puts pass long ones: gateway', 1, 3, is_rkv_only=True)
 def overload_through_gateway(trial):
     etcdctl = start_gateway(trial, 0)
     trial.hosts.all_links(round_trip_ms=10, mbit=10)
@@ -159,7 +158,7 @@ def overload_through_gateway(trial):
     expect(all(each.returncode == 0 for each in ends), 'a short put has waited for over 3 s')
 
 
-@Row('10 x the processors, short puts', 1, 0.7, is_alone=True, **PACED)
+@Row('10 x the processors, short puts', 1, 0.7, is_alone=True, is_rkv_only=True)
 def overload_processors(trial):
     """The replicas run for a tenth of the time, so that the clients can outdo them."""
     def throttle():
@@ -174,7 +173,7 @@ def overload_processors(trial):
     expect_share(trial, rate / capacity, PROCESSOR_SHARE_MIN)
 
 
-@Row('one voter is behind 20 Mbit/s', 1, 1.5, is_alone=True, **PACED)
+@Row('one voter is behind 20 Mbit/s', 1, 1.5, is_alone=True, is_rkv_only=True)
 def slow_voter(trial):
     """The load is five times what its links carry, and goes to the others."""
     trial.hosts.links_of(3, round_trip_ms=2, mbit=20)

@@ -8,8 +8,7 @@ that can reach a quorum, and the failed calls. "no" means that the row's own che
                                 limits, or do no worse than a cluster of that release
     old, etcd                   for comparison
 
-A failure has a "!", and its files are kept. The calls of rkv's clients must be linearizable,
-except in the column "old": 0.4.0 may serve stale reads from an old copy of a data directory.
+A failure has a "!", and its files are kept. The calls of rkv's clients must be linearizable.
 """
 
 import argparse
@@ -28,15 +27,11 @@ import load_rows  # noqa: E402, F401
 from hosts import Hosts  # noqa: E402
 from launcher import Violation  # noqa: E402
 from rows import ROWS  # noqa: E402
-from stores import CALL_ERRORS, WRONG_HISTORY, Etcd, Rkv  # noqa: E402
+from stores import CALL_ERRORS, Etcd, Rkv  # noqa: E402
 from trial import Trial  # noqa: E402
 
 SYSTEMS = ['rkv', 'tls', 'old-leader', 'old-follower', 'old', 'etcd']
 NOISE = 1.3  # between two runs of a cluster that is in trouble
-# A leader of 0.4.0 steps down when some answers in a row are lost. One run may see that, and the
-# next may not, whatever release its followers have. Behind a full link it may also make a ballot
-# whose Prepare does not arrive. The next leader must then be elected a second time.
-ELECTIONS_BY_CHANCE = 2
 
 
 def run_here(options, row, system):
@@ -76,7 +71,7 @@ def run_apart(options, row, system):
 def passes(row, system, results):
     result, old = results[system], results.get('old')
     if 'is_wrong' in result:  # its history, or the trial itself
-        return system == 'old' and result['problem'] == WRONG_HISTORY
+        return False
     if system in ('old', 'etcd') or ('problem' not in result and row.allows(result)):
         return True
     if system in ('rkv', 'tls') or old is None:
@@ -85,8 +80,6 @@ def passes(row, system, results):
         return 'problem' in old
     limits = {'elections': row.elections, 'gap_s': row.gap_s,
               'failures': result['failures'] if row.may_fail else 0}
-    if system == 'old-leader' and ('loss_percent' in row.settings or row.fills_links):
-        limits['elections'] += ELECTIONS_BY_CHANCE
     return all(result[name] <= max(limit, old[name] * NOISE) for name, limit in limits.items())
 
 

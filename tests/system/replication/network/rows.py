@@ -23,9 +23,7 @@ class Row:
     may_fail: bool = False  # calls, for example after 1.5 s without a leader
     replicas: int = 3
     is_rkv_only: bool = False
-    needs_all_upgraded: bool = False  # a replica of 0.4.0 lets its clients flood the others
     replaces_data: bool = False  # so no history is checked
-    fills_links: bool = False  # for many seconds
     is_alone: bool = False  # it needs the processors, so no other trial runs meanwhile
     options: tuple = ()
     settings: dict = dataclasses.field(default_factory=dict)
@@ -36,8 +34,7 @@ class Row:
         return function
 
     def applies_to(self, system):
-        return not (self.is_rkv_only and system == 'etcd' or
-                    self.needs_all_upgraded and system.startswith('old-'))
+        return not (self.is_rkv_only and system == 'etcd')
 
     def allows(self, result):
         return (result['elections'] <= self.elections and result['gap_s'] <= self.gap_s
@@ -175,7 +172,7 @@ def three_continents(trial):
     trial.last(15)
 
 
-@Row('a value of 1 MiB at 0.7 Mbit/s', 1, 20, True, fills_links=True)
+@Row('a value of 1 MiB at 0.7 Mbit/s', 1, 20, True)
 def slowest_value(trial):
     """Its Accept takes longer than every timer of a replica. Two copies would take 25 s."""
     set_links(trial, round_trip_ms=10, mbit=0.7)

@@ -30,6 +30,7 @@ class ClientTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(says_who_failed);
   CPPUNIT_TEST(goes_on_when_a_server_cannot_be_reached);
   CPPUNIT_TEST(goes_on_when_a_server_offers_no_such_program);
+  CPPUNIT_TEST(passes_over_older_servers_and_names_them_if_none_is_left);
   CPPUNIT_TEST(names_every_server_when_none_can_be_reached);
   CPPUNIT_TEST(write_without_answer_is_made_elsewhere_with_its_id);
   CPPUNIT_TEST(write_that_crashes_every_server_is_unknown);
@@ -157,6 +158,22 @@ class ClientTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(client.put("k", "v").status.ok());
     Client alone(over_tcp({other->address()}), kImpatient);
     assert_status(StatusCode::kUnavailable, other->address().name(), alone.put("k", "v").status);
+  }
+
+  void passes_over_older_servers_and_names_them_if_none_is_left() {
+    FakeReplica older(1);
+    FakeReplica present(2);
+    older.always({Reaction::Kind::kUnknownCall, 0, ""});
+    Client client(over_tcp({older.address(), present.address()}), kPatient);
+    CPPUNIT_ASSERT(client.put("k", "v").status.ok());
+    CPPUNIT_ASSERT(older.calls().size() == 1 && present.calls().size() == 1);
+    present.always({Reaction::Kind::kUnknownCall, 0, ""});
+    const Status refusal = client.put("k", "w").status;
+    CPPUNIT_ASSERT(refusal.code() == StatusCode::kUnavailable);
+    for (const FakeReplica* each : {&older, &present}) {
+      const std::string line = std::to_string(each->address().port) + " runs an older release";
+      CPPUNIT_ASSERT_MESSAGE(refusal.reason(), contains(refusal.reason(), line));
+    }
   }
 
   void names_every_server_when_none_can_be_reached() {

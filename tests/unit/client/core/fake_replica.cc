@@ -117,6 +117,7 @@ class FakeReplica::State {
   void take(svc_req* request, SVCXPRT* transport) {
     SeenCall call = decode_seen_call(request, transport);
     const Reaction reaction = next_reaction(call);
+    if (reaction.kind == Reaction::Kind::kUnknownCall) return svcerr_decode(transport);
     react(reaction, std::move(call), rpc::ReplyToken(request));
   }
 
@@ -152,6 +153,7 @@ class FakeReplica::State {
         send_partly(reaction, token);
         break;
       case Reaction::Kind::kCrash:
+      case Reaction::Kind::kUnknownCall:
         break;
       case Reaction::Kind::kServeSilently: {
         is_silent_ = true;

@@ -52,6 +52,7 @@ struct Reaction {
     kFail,           // answer with `status` and `reason`
     kPartly,         // answer a write as partly applied
     kCrash,          // answer SYSTEM_ERR: the outcome is unknown
+    kUnknownCall,    // answer GARBAGE_ARGS, as a release does that lacks an extension
     kHold,           // do not answer until release()
     kServeSilently,  // do it, and then answer as kCrash does
   };

@@ -2,7 +2,7 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
-#include "model/cluster/features.h"
+#include "model/cluster/counter_names.h"
 
 namespace rkv::etcd {
 namespace {

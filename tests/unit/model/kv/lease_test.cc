@@ -137,13 +137,13 @@ class LeaseTest : public CppUnit::TestFixture {
 
   void a_level_is_void_after_a_change_of_members() {
     Command level{Command::Kind::kLevel, {}, {}, {}};
-    level.features = kFeatureLeases;
+    level.level = kLevelOfLeases;
     level.position = 9;
     CPPUNIT_ASSERT(apply(level).outcome == Applied::Outcome::kInvalid);
-    CPPUNIT_ASSERT_EQUAL(Features{0}, store_.coordination().marks().level);
+    CPPUNIT_ASSERT_EQUAL(Level{0}, store_.coordination().marks().level);
     level.position = store_.members().slot;
     apply(level);
-    CPPUNIT_ASSERT_EQUAL(kFeatureLeases, store_.coordination().marks().level);
+    CPPUNIT_ASSERT_EQUAL(kLevelOfLeases, store_.coordination().marks().level);
   }
 
   void a_compaction_hides_the_history_below_it() {

@@ -37,7 +37,7 @@ class AdmissionTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(a_healthy_restart_serves_after_a_moment);
   CPPUNIT_TEST(a_start_waits_for_a_second_a_lease_or_a_connected_peer);
   CPPUNIT_TEST(a_new_member_does_not_renew_the_wait);
-  CPPUNIT_TEST(an_upgraded_cluster_works_all_the_time);
+  CPPUNIT_TEST(directories_without_disk_ids_work_together);
   CPPUNIT_TEST(an_upgraded_cluster_refuses_a_new_disk);
   CPPUNIT_TEST(different_replicas_files_keep_an_upgraded_replica_from_serving);
   CPPUNIT_TEST(a_replicas_file_with_missing_lines_never_completes_an_upgraded_replica);
@@ -226,23 +226,16 @@ class AdmissionTest : public CppUnit::TestFixture {
     }
   }
 
-  void an_upgraded_cluster_works_all_the_time() {
+  void directories_without_disk_ids_work_together() {
     upgrade(kA);
-    running_.at(kA)->met_older_release(kB, now_);
-    running_.at(kA)->met_older_release(kC, now_);
-    CPPUNIT_ASSERT(serves(kA) && running_.at(kA)->takes(kB, 17));
     upgrade(kB);
-    running_.at(kB)->met_older_release(kC, now_);
     meet_all();
     meet_all();
-    CPPUNIT_ASSERT(work_together(kA, kB) && running_.at(kA)->takes(kC, 17));
+    CPPUNIT_ASSERT(work_together(kA, kB));
     upgrade(kC);
     meet_all();
     meet_all();
     CPPUNIT_ASSERT(work_together(kA, kC) && work_together(kB, kC));
-    // All disks are known now: the older release, which tells none, is not taken any more.
-    running_.at(kA)->met_older_release(kC, now_);
-    CPPUNIT_ASSERT(!running_.at(kA)->takes(kC, 17));
   }
 
   void a_start_waits_for_a_second_a_lease_or_a_connected_peer() {

@@ -3,6 +3,8 @@
 
 #include <cppunit/extensions/HelperMacros.h>
 
+#include "model/cluster/release.h"
+
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
@@ -141,7 +143,7 @@ class StatusReportTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(writes_all_of_paxos_in_json);
   CPPUNIT_TEST(writes_all_of_2pc_in_json);
   CPPUNIT_TEST(writes_null_in_json_where_there_is_nothing);
-  CPPUNIT_TEST(names_the_features_of_each_release);
+  CPPUNIT_TEST(names_the_release_and_the_level_of_each_replica);
   CPPUNIT_TEST(a_far_leader_is_named_if_another_voter_is_near);
   CPPUNIT_TEST_SUITE_END();
 
@@ -320,16 +322,16 @@ class StatusReportTest : public CppUnit::TestFixture {
         list[2].dump());
   }
 
-  void names_the_features_of_each_release() {
+  void names_the_release_and_the_level_of_each_replica() {
     client::ReplicaStatus later = any_replica(1);
-    later.counters = {{"features", 1U | 1U << 30}};
+    later.counters = {{"level", kLevel060}};
     client::ReplicaStatus released = any_replica(2);
-    released.software = "0.1.0";
+    released.software = "0.5.0";
+    released.counters = {{"level", kLevel050}};
     CPPUNIT_ASSERT_EQUAL(
-        std::string("features of replicas 2, 3 (version 0.1.0): none\n"
-                    "features of replica 1 (version 9.9): features, bit 30\n"
-                    "features of all: none\n"),
-        describe_features({row_of(1, later), row_of(2, released), row_of(3, released)}));
+        std::string("replicas 2, 3: release 0.5.0, below the level of 0.6.0\n"
+                    "replica 1: release 9.9, at the level of 0.6.0\n"),
+        describe_releases({row_of(1, later), row_of(2, released), row_of(3, released)}));
   }
 };
 CPPUNIT_TEST_SUITE_REGISTRATION(StatusReportTest);

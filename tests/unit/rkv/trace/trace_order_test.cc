@@ -29,7 +29,6 @@ class TraceOrderTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(the_check_of_other_servers_is_not_blamed_on_the_asked_one);
   CPPUNIT_TEST(busy_answers_and_their_pauses_are_shown);
   CPPUNIT_TEST(the_calls_tell_which_replica_a_name_stands_for);
-  CPPUNIT_TEST(the_client_corrects_the_ok_of_an_older_replica);
   CPPUNIT_TEST(the_line_of_a_dead_replica_ends);
   CPPUNIT_TEST(any_steps_make_a_report);
   CPPUNIT_TEST(a_picture_has_a_limit);
@@ -139,15 +138,6 @@ class TraceOrderTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string("waiting for hung:1"), time_of(tries, steps).shares[0].where);
     match_tries(tries, steps);
     CPPUNIT_ASSERT(!tries[0].call && tries[1].reply && tries[1].replica == ReplicaId{1});
-  }
-
-  void the_client_corrects_the_ok_of_an_older_replica() {
-    std::vector<TracedTry> tries = {answered(1, 0, 100)};
-    tries[0].has_failed_condition = true;
-    std::vector<OrderedStep> steps = in_causal_order({coordinator()});
-    steps.back().text = "ok";
-    match_tries(tries, steps);
-    CPPUNIT_ASSERT_EQUAL(std::string(kConditionFailed), steps.back().text);
   }
 
   // Replica 1 sends three messages to replica 2, and gets an answer to the first.

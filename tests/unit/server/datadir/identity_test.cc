@@ -39,7 +39,7 @@ class IdentityTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(an_identity_of_each_protocol_is_read_back);
   CPPUNIT_TEST(an_identity_of_a_later_protocol_is_not_read);
   CPPUNIT_TEST(every_format_is_read_back);
-  CPPUNIT_TEST(a_level_needs_its_features);
+  CPPUNIT_TEST(a_level_of_a_later_release_is_refused);
   CPPUNIT_TEST(a_directory_of_one_protocol_refuses_every_other);
   CPPUNIT_TEST(an_unknown_protocol_is_refused);
   CPPUNIT_TEST(a_coordinator_is_for_2pc);
@@ -81,13 +81,13 @@ class IdentityTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(read.ok() && !read.value().disk);
   }
 
-  void a_level_needs_its_features() {
+  void a_level_of_a_later_release_is_refused() {
     Identity identity = identity_of(member_options("paxos"));
-    identity.level = kFeatureLeases;
+    identity.level = kLevel060;
     const Result<Identity> read = Identity::decode(identity.encode());
-    CPPUNIT_ASSERT(read.ok() && read.value().level == kFeatureLeases);
+    CPPUNIT_ASSERT(read.ok() && read.value().level == kLevel060);
     CPPUNIT_ASSERT(read.value().disk == identity.disk);
-    identity.level |= Features{1} << 40;
+    identity.level = 2 * kLevel060 + 1;
     CPPUNIT_ASSERT(Identity::decode(identity.encode()).status().reason().ends_with("upgrade rkvd"));
   }
 

@@ -17,7 +17,6 @@ class ClusterViewTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(ClusterViewTest);
   CPPUNIT_TEST(a_replica_lags_only_behind_what_was_chosen_earlier);
   CPPUNIT_TEST(the_advice_counts_the_majority);
-  CPPUNIT_TEST(an_older_release_is_not_down);
   CPPUNIT_TEST(a_damaged_report_is_a_reason);
   CPPUNIT_TEST(the_past_has_a_point_for_each_step);
   CPPUNIT_TEST_SUITE_END();
@@ -47,12 +46,6 @@ class ClusterViewTest : public CppUnit::TestFixture {
     survey_.read = Status::unavailable("no leader");
     expect_advice("needs 2 of its 3 replicas, and this one reaches 1");
     CPPUNIT_ASSERT(view()["reads"] == "fail" && view()["writes"] == "fail");
-  }
-
-  void an_older_release_is_not_down() {
-    survey_.replicas[2].report = Status::unavailable("no such procedure");
-    survey_.replicas[2].is_older_release = true;
-    CPPUNIT_ASSERT(view()["replicas"][2]["state"] == "older" && view()["advice"].empty());
   }
 
   void a_damaged_report_is_a_reason() {

@@ -342,8 +342,8 @@ class PaxosMessagesTest : public CppUnit::TestFixture {
   void an_answer_is_of_the_phase_of_its_request() {
     const auto accepted = std::make_shared<paxos::Accepted>(paxos::AcceptedFields{1, kOwn, 0});
     for (const kv_phase request :
-         {KV_PHASE_HELLO, KV_PHASE_FORWARD, KV_PHASE_PAXOS_PRE_VOTE, KV_PHASE_PAXOS_PREPARE,
-          KV_PHASE_PAXOS_FETCH, KV_PHASE_PAXOS_SUBMIT, KV_PHASE_PAXOS_READ_INDEX}) {
+         {KV_PHASE_FORWARD, KV_PHASE_PAXOS_PRE_VOTE, KV_PHASE_PAXOS_PREPARE, KV_PHASE_PAXOS_FETCH,
+          KV_PHASE_PAXOS_SUBMIT, KV_PHASE_PAXOS_READ_INDEX}) {
       assert_refused(
           answer_to(Replication::kPaxos, kSender, request, KV_PHASE_PAXOS_ACCEPT, accepted),
           "an answer to another request");

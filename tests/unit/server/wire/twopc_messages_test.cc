@@ -467,9 +467,8 @@ class TwoPcMessagesTest : public CppUnit::TestFixture {
 
   void an_answer_is_of_the_phase_of_its_request() {
     const auto decided = std::make_shared<twopc::TxnDecided>(twopc::TxnDecidedFields{kClock, ""});
-    for (const kv_phase request :
-         {KV_PHASE_HELLO, KV_PHASE_PAXOS_PREPARE, KV_PHASE_TXN_PREPARE, KV_PHASE_TXN_VOTES,
-          KV_PHASE_TXN_QUERY, KV_PHASE_TXN_SUBMIT, KV_PHASE_TXN_ENDED}) {
+    for (const kv_phase request : {KV_PHASE_PAXOS_PREPARE, KV_PHASE_TXN_PREPARE, KV_PHASE_TXN_VOTES,
+                                   KV_PHASE_TXN_QUERY, KV_PHASE_TXN_SUBMIT, KV_PHASE_TXN_ENDED}) {
       assert_refused(answer_to(Replication::kTwoPc, kSender, request, KV_PHASE_TXN_DECIDE, decided),
                      "an answer to another request");
     }

@@ -11,7 +11,6 @@ using Image = sim::SimDisk::Image;
 class SegmentedLogReuseTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(SegmentedLogReuseTest);
   CPPUNIT_TEST(a_busy_log_makes_hardly_any_files);
-  CPPUNIT_TEST(release_59fe9ec_gets_new_files_only);
   CPPUNIT_TEST(a_full_disk_gets_the_files_back);
   CPPUNIT_TEST(a_damaged_header_loses_nothing);
   CPPUNIT_TEST(damage_goes_with_its_file);
@@ -52,19 +51,6 @@ class SegmentedLogReuseTest : public CppUnit::TestFixture {
     log.reset();
     world.disk().crash();
     assert_recovers(world, 1000, 0);
-  }
-
-  void release_59fe9ec_gets_new_files_only() {
-    LogWorld world;
-    SegmentedLog::Options options;
-    options.identity = LogWorld::identity();
-    options.segment_size = LogWorld::kSegmentSize;
-    options.reuses_files = false;
-    auto opened = SegmentedLog::open(world.disk(), options);
-    CPPUNIT_ASSERT(opened.ok());
-    write(world, *opened.value(), 1, 200);
-    CPPUNIT_ASSERT(world.disk().counters().renames == 0);
-    CPPUNIT_ASSERT(world.disk().counters().removes > 5);
   }
 
   void a_full_disk_gets_the_files_back() {

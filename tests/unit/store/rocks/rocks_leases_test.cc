@@ -26,7 +26,7 @@ class RocksLeasesTest : public StoreFixture {
     store.reset();
     store = open();
     const kv::Coordination& state = store->coordination();
-    CPPUNIT_ASSERT((state.marks() == kv::StateMarks{kFeatureLeases, 1}));
+    CPPUNIT_ASSERT((state.marks() == kv::StateMarks{kLevelOfLeases, 1}));
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, state.leases().rows().size());
     const kv::LeaseTable::Row& row = state.leases().rows().at(7);
     CPPUNIT_ASSERT((row.lease == kv::Lease{5000, 3}));
@@ -64,7 +64,7 @@ class RocksLeasesTest : public StoreFixture {
     store.keep_history(std::size_t{8} << 20);
     store.apply(1, {},
                 {.leases = {{7, kv::Lease{5000, 1}}, {8, kv::Lease{6000, 1}}},
-                 .marks = kv::StateMarks{kFeatureLeases, 1}});
+                 .marks = kv::StateMarks{kLevelOfLeases, 1}});
     store.apply(2,
                 {{"ended", kv::Entry{"v", 1, 2, 2, 8}},
                  {"large", kv::Entry{std::string(200'000, 'v'), 1, 2, 2, 7}},
