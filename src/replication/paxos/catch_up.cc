@@ -8,8 +8,6 @@ namespace rkv::paxos {
 namespace {
 
 constexpr Duration kRefusalPatience = seconds(1);   // enough to ask every replica that answers
-constexpr std::size_t kLongValueBytes = 256 << 10;  // a second copy costs 1 s at 2 Mbit/s
-constexpr Duration kLongValueLag = seconds(3);      // between its arrivals at two followers
 
 }  // namespace
 
@@ -131,18 +129,6 @@ FetchedFields CatchUp::values_from(Slot first) const {
     answer.values.push_back(value);
   }
   return answer;
-}
-
-void CatchUp::has_learned(Slot slot, const Value& value) {
-  if (value.size() < kLongValueBytes) return;
-  long_slot_ = slot;
-  long_learned_at_ = context_.now;
-}
-
-Slot CatchUp::worth_fetching() const {
-  const Learner& learner = context_.learner;
-  if (context_.now >= long_learned_at_ + kLongValueLag) return learner.learned();
-  return std::clamp(long_slot_ - 1, learner.truncated(), learner.learned());
 }
 
 }  // namespace rkv::paxos

@@ -49,12 +49,6 @@ class CatchUp {
   // The answer to a Fetch of another replica, from memory.
   FetchedFields values_from(Slot first) const;
 
-  // This replica has just learned the value of this slot.
-  void has_learned(Slot slot, const Value& value);
-  // The last slot that another replica should fetch while there is a leader. It excludes a long
-  // value that was chosen a moment ago, because the leader's Accept may still be on its way there.
-  Slot worth_fetching() const;
-
  private:
   void try_next();
   bool has_room() const;
@@ -73,8 +67,6 @@ class CatchUp {
   Slot refused_slot_ = 0;              // the last one that some replica has truncated
   TimePoint refused_since_;
   Slot hopeless_slot_ = 0;  // the last of those that no other replica has sent in time
-  Slot long_slot_ = 0;      // the last learned slot with a long value
-  TimePoint long_learned_at_ = kLongAgo;
 };
 
 }  // namespace rkv::paxos

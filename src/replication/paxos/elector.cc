@@ -45,8 +45,7 @@ void Elector::wait_again() {
   if (context_.is_full()) campaign_at_ = campaign_at_ + options.election_max;
 }
 
-// Phase 1 gets this time in any case, because a candidate of release 0.4.0 does not name its ballot
-// to an inquiry.
+// Phase 1 needs a sync at each voter, so it gets more time than a heartbeat.
 void Elector::wait_for_promises() {
   wait_again();
   campaign_at_ = campaign_at_ + context_.options.election_max;
@@ -133,18 +132,7 @@ void Elector::members_have_changed(ReplicaId wanted) {
 
 bool Elector::is_rival(ReplicaId candidate) const {
   return (incumbent_.is_trusted() && candidate != incumbent_.replica()) ||
-         hopeful_ballot() != Ballot{} || would_replace(candidate);
-}
-
-// Whether the candidate is the last leader, has let its lease end, and this replica could lead.
-// A leader of 0.4.0 steps down again and again on a far link. It knows of that first, and would
-// win each election.
-bool Elector::would_replace(ReplicaId candidate) const {
-  const Options& options = context_.options;
-  const Duration silence = context_.now - incumbent_.heard_at();
-  return candidate == last_leader_ && silence > options.lease &&
-         silence < options.election_max * kElectionsOfOthers && may_ask() && context_.is_voter() &&
-         !is_behind_ && !makes_way();
+         hopeful_ballot() != Ballot{};
 }
 
 // Whether another replica would be the better leader.

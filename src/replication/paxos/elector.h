@@ -103,7 +103,6 @@ class Elector {
   void wait_for_promises();
   void campaign_soon();
   void leave_incumbent(std::string reason);
-  bool would_replace(ReplicaId candidate) const;
   bool makes_way() const;
   bool may_go_ahead(const Outgoing& outgoing, const PreVoteAnswerFields& answer);
   void ask();

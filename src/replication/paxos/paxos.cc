@@ -154,7 +154,6 @@ void Paxos::apply_learned() {
       change_members({slot, *list});
       context_.members_value = value;
     }
-    catch_up_.has_learned(slot, value);
     const protocol::ProposalId proposal = submissions_.applied(value);
     context_.effects->emplace_back(protocol::Apply{slot, value.command, proposal});
     // A chosen value is durable at a majority, so the client need not wait for a sync here.
@@ -397,8 +396,7 @@ void Paxos::on_pre_vote(ReplicaId from, protocol::CallId call, const PreVote& me
                    leadership_ == nullptr && !elector_.is_rival(from) &&
                    !reach_.refuses_candidate(from);
   answer.promised = acceptor_.promised();
-  const bool keeps_leader = !answer.granted && elector_.leader() != ReplicaId{};
-  answer.chosen = keeps_leader ? catch_up_.worth_fetching() : learner_.learned();
+  answer.chosen = learner_.learned();
   answer.truncated = learner_.truncated();
   context_.respond(call, std::make_shared<PreVoteAnswer>(answer));
 }

@@ -11,7 +11,6 @@ class ElectionsTest : public PaxosFixture {
   CPPUNIT_TEST_SUITE(ElectionsTest);
   CPPUNIT_TEST(a_silent_leader_gets_one_inquiry_and_keeps_its_follower);
   CPPUNIT_TEST(a_leader_that_has_stepped_down_is_replaced_in_the_usual_time);
-  CPPUNIT_TEST(a_leader_that_has_given_up_is_elected_last);
   CPPUNIT_TEST(the_last_leader_is_asked_to_promise_after_a_refusal);
   CPPUNIT_TEST(a_voter_with_a_lease_is_asked_again_before_the_last_leader);
   CPPUNIT_TEST(the_last_leader_is_asked_last_although_it_has_preempted_the_next);
@@ -29,8 +28,6 @@ class ElectionsTest : public PaxosFixture {
   CPPUNIT_TEST(a_new_leader_casts_the_votes_that_did_not_fit_at_first);
   CPPUNIT_TEST(calls_to_the_old_leader_go_to_the_new_one_at_once);
   CPPUNIT_TEST(a_fetch_leaves_a_source_that_is_down);
-  CPPUNIT_TEST(a_refused_pre_vote_reports_a_long_value_late);
-  CPPUNIT_TEST(a_granted_pre_vote_reports_a_long_value_at_once);
   CPPUNIT_TEST(a_read_ends_in_time_at_a_follower);
   CPPUNIT_TEST(a_read_ends_in_time_at_a_leader_without_a_lease);
   CPPUNIT_TEST_SUITE_END();
@@ -57,16 +54,6 @@ class ElectionsTest : public PaxosFixture {
     answer_inquiry(kNone);
     pass(options_.election_max - options_.election_min / 2);
     CPPUNIT_ASSERT(paxos_->role().campaign_reason.starts_with("replica 2 has given up"));
-  }
-
-  void a_leader_that_has_given_up_is_elected_last() {
-    const Ballot again{kHigher.round, kSecond};
-    accept(kTheirs, 1, {});
-    CPPUNIT_ASSERT(grants(again));  // as after a change of members
-    pass(options_.election_max);
-    CPPUNIT_ASSERT(!grants(again));
-    pass(options_.election_max * 4);
-    CPPUNIT_ASSERT(grants(again));
   }
 
   void the_last_leader_is_asked_to_promise_after_a_refusal() {
@@ -257,21 +244,6 @@ class ElectionsTest : public PaxosFixture {
     CPPUNIT_ASSERT_EQUAL(std::size_t{1}, applied_.size());
   }
 
-  void a_refused_pre_vote_reports_a_long_value_late() {
-    accept(kTheirs, 1, {"short", std::string(1 << 20, 'v'), "short"}, 3);
-    CPPUNIT_ASSERT_EQUAL(Slot{1}, reported_chosen());
-    pass(seconds(3));
-    CPPUNIT_ASSERT(!grants(kHigher));
-    CPPUNIT_ASSERT_EQUAL(Slot{3}, reported_chosen());
-  }
-
-  void a_granted_pre_vote_reports_a_long_value_at_once() {
-    accept(kTheirs, 1, {std::string(1 << 20, 'v')}, 1);
-    step(protocol::PeerSuspected{kSecond, true});
-    pass(options_.election_max);
-    CPPUNIT_ASSERT_EQUAL(Slot{1}, reported_chosen());
-  }
-
   void a_read_ends_in_time_at_a_follower() {
     accept(kTheirs, 1, {});
     expect_read_to_time_out();
@@ -285,7 +257,6 @@ class ElectionsTest : public PaxosFixture {
 
  private:
   void agree(ReplicaId voter) { answer(kPreVote, voter, make<PreVoteAnswer>({true, kNone, 0, 0})); }
-  Slot reported_chosen() { return ask<PreVoteAnswer>(kThird, make<PreVote>({kHigher})).chosen; }
   void answer_inquiry(const Ballot& held) {
     answer(kSubmit, kSecond, make<Submitted>({0, held, {}}));
   }
