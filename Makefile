@@ -106,7 +106,7 @@ RUN_PATH := $$ORIGIN/../lib/rkv:$$ORIGIN/lib/rkv
 LINK_LIBRARY = $(CXX) $(TOOLCHAIN) $(SANITIZE) -pthread -Wl,--as-needed $(LDFLAGS)
 LINK = $(LINK_LIBRARY) $(if $(OWN_LIBSTDCXX),-Xlinker -rpath='$(RUN_PATH)')
 LIBS := -lrocksdb -ltirpc -lhiredis -labsl_throw_delegate -lspdlog -lfmt -lboost_program_options \
-        -lsnappy -lxxhash -lz -lzstd -lcsv -lsimdjson -lssl -lcrypto
+        -lsnappy -lxxhash -lz -lzstd -lcsv -lsimdjson -lisal -lsystemd -lssl -lcrypto
 # See src/rpc/xdr_bytes.cc.
 LIBS += -Wl,--wrap=xdr_bytes
 # With a sanitizer, Abseil's B-tree checks its iterators and reports errors through this library.
@@ -269,9 +269,9 @@ $(call objects,$(call sources_in,src)) $(FAILPOINT_MAIN): $(BUILD)/src.h | $(BUI
 
 # Headers of libraries that many sources read, compiled once. Each source includes what it needs all
 # the same: make analyze reads it without this.
-PRECOMPILED := algorithm array charconv chrono cstddef cstdint cstring deque filesystem \
-               fmt/format.h functional map memory mutex optional set string string_view thread \
-               utility variant vector
+PRECOMPILED := algorithm array charconv chrono cstddef cstdint cstring deque expected filesystem \
+               fmt/format.h functional map memory mutex optional random ranges set string \
+               string_view thread utility variant vector
 $(BUILD)/src.h: INCLUDED := $(PRECOMPILED)
 # Without this line, the header would inherit the FLAGS of the first object that needs it.
 $(BUILD)/src.h $(BUILD)/src.h.gch: FLAGS :=
@@ -319,9 +319,9 @@ $(GEN)/%_clnt.c: $(GEN)/%.x $(GEN)/%.h
 
 # Looks once for what a build needs, and names the command that installs it.
 NEEDED_HEADERS := absl/container/btree_set.h boost/program_options.hpp csv.h fmt/format.h \
-                  hiredis/hiredis.h histedit.h jemalloc/jemalloc.h nlohmann/json.hpp openssl/ssl.h \
-                  rocksdb/db.h rpc/rpc.h simdjson.h snappy.h spdlog/spdlog.h tsl/robin_set.h \
-                  xxhash.h zlib.h zstd.h
+                  hiredis/hiredis.h histedit.h isa-l/crc.h jemalloc/jemalloc.h nlohmann/json.hpp \
+                  openssl/ssl.h protozero/pbf_reader.hpp rocksdb/db.h rpc/rpc.h simdjson.h snappy.h \
+                  spdlog/spdlog.h systemd/sd-daemon.h tsl/robin_set.h xxhash.h zlib.h zstd.h
 GCC_MIN := 16
 $(BUILD)/packages:
 	@mkdir -p $(@D)

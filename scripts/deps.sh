@@ -17,7 +17,7 @@ set -eu
 build_packages='g++ gcc cpp make libc6-dev libtirpc-dev rpcsvc-proto libboost-program-options-dev
   librocksdb-dev libsnappy-dev libspdlog-dev libfmt-dev nlohmann-json3-dev libxxhash-dev libedit-dev
   libjemalloc-dev robin-map-dev zlib1g-dev libzstd-dev libhiredis-dev libabsl-dev libcsv-dev
-  libsimdjson-dev libssl-dev'
+  libsimdjson-dev libssl-dev libisal-dev libprotozero-dev libsystemd-dev'
 etcd_packages='libnghttp2-dev libprotobuf-dev protobuf-compiler pkg-config'
 # Tests run servers of their own, such as Redis and sshd, where nothing else sees them.
 quick_packages='libcppunit-dev python3 iproute2 procps openssl rpcbind redis-server etcd-client

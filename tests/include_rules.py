@@ -80,11 +80,11 @@ PURE = {'base', 'model/cluster', 'model/kv', 'model/restore', 'store/history', '
 # Neither does this one, but it names what the others bring.
 OS_FREE = PURE | {'base/env'}
 
-# Headers that a folder of OS_FREE must not include. sys/auxv.h only describes the processor.
+# Headers that a folder of OS_FREE must not include.
 OS_HEADERS = re.compile(
     r'thread|mutex|shared_mutex|condition_variable|atomic|future|semaphore|latch|barrier'
-    r'|stop_token|chrono|ctime|time\.h|random|fstream|filesystem|csignal'
-    r'|(sys|net|netinet|arpa|linux|rocksdb|rpc|rpcsvc|spdlog)/(?!auxv).*|boost/asio.*'
+    r'|stop_token|chrono|ctime|time\.h|fstream|filesystem|csignal'
+    r'|(sys|net|netinet|arpa|linux|rocksdb|rpc|rpcsvc|spdlog)/.*|boost/asio.*'
     r'|unistd\.h|fcntl\.h|poll\.h|dirent\.h|netdb\.h|signal\.h|pthread\.h|dlfcn\.h')
 
 # The generated header defines macros named PUT and GET.
@@ -99,6 +99,7 @@ FORBIDDEN = [
     (PURE, re.compile(r'unordered_(map|set|multimap|multiset)'),
      'no unordered container here, as its order would make replicas differ: take a LookupTable',
      'lookup_table.h'),
+    (OS_FREE, re.compile(r'<random>'), 'take base/random.h, whose numbers repeat', 'random.h'),
     ({'rpc', 'os/net'}, re.compile(r'\bkv\.h|\bKV_[A-Z]'), 'src/rpc knows nothing of kv.x', None),
     (SIMULATED, re.compile(r'event_loop\.h|async_client\.h|task_thread\.h|<(chrono|thread)>'),
      'the simulator runs this layer: use etcd/upstream/environment.h', None),

@@ -103,7 +103,7 @@ class IncludeRulesTest(unittest.TestCase):
         self.allows('src/client/core/a.cc', '#include "kv.h"')
 
     def test_the_operating_system(self):
-        for header in ('thread', 'mutex', 'chrono', 'random', 'fstream', 'sys/socket.h',
+        for header in ('thread', 'mutex', 'chrono', 'fstream', 'sys/socket.h',
                        'netinet/in.h', 'rocksdb/db.h', 'rpc/rpc.h', 'unistd.h'):
             self.refuses('src/replication/protocol/a.cc', f'#include <{header}>',
                          f'free of the operating system: no <{header}>')

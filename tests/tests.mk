@@ -28,7 +28,7 @@
 #                         needs micromamba. IMAGE=build/image.tar takes the one of check-containers
 #   make check-newest     the demos and etcdctl with the newest libraries of conda-forge; it needs
 #                         micromamba
-#   make check-arm64      CRC-32C with the instruction of arm64, under qemu-user
+#   make check-arm64      CRC-32C with the library for arm64, under qemu-user
 #   make failover         how long writes and reads stop after the leader is gone: KILLS=100
 #   make check-network    far, narrow, lossy and cut links, slow disks and pauses, beside etcd and
 #                         the last release, as root; ROWS=PATTERN SYSTEMS="rkv etcd" for some.

@@ -4,6 +4,9 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/algorithm/hex.hpp>
+#include <boost/locale/utf.hpp>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -12,72 +15,20 @@ namespace rkv {
 namespace {
 
 constexpr std::size_t kBase64SizeMax = std::size_t{1} << 30;  // OpenSSL counts in an int
-constexpr std::string_view kHexDigits = "0123456789abcdef";
 constexpr std::size_t kXdrUnit = 4;
-
-std::uint8_t byte_at(std::string_view bytes, std::size_t i) {
-  return static_cast<std::uint8_t>(bytes[i]);
-}
-
-int hex_value(char digit) {
-  if (digit >= '0' && digit <= '9') return digit - '0';
-  if (digit >= 'a' && digit <= 'f') return digit - 'a' + 10;
-  if (digit >= 'A' && digit <= 'F') return digit - 'A' + 10;
-  return -1;
-}
-
-// The length of the well-formed UTF-8 sequence that begins at `i` (Unicode 15, table 3-7); 0 if
-// there is none.
-std::size_t utf8_sequence_size(std::string_view bytes, std::size_t i) {
-  const std::uint8_t lead = byte_at(bytes, i);
-  if (lead < 0x80) return 1;
-  std::size_t size = 0;
-  std::uint8_t second_min = 0x80;
-  std::uint8_t second_max = 0xBF;
-  if (lead >= 0xC2 && lead <= 0xDF) {
-    size = 2;
-  } else if (lead >= 0xE0 && lead <= 0xEF) {
-    size = 3;
-    if (lead == 0xE0) second_min = 0xA0;
-    if (lead == 0xED) second_max = 0x9F;
-  } else if (lead >= 0xF0 && lead <= 0xF4) {
-    size = 4;
-    if (lead == 0xF0) second_min = 0x90;
-    if (lead == 0xF4) second_max = 0x8F;
-  } else {
-    return 0;
-  }
-  if (bytes.size() - i < size) return 0;
-  if (byte_at(bytes, i + 1) < second_min || byte_at(bytes, i + 1) > second_max) return 0;
-  for (std::size_t k = 2; k < size; ++k) {
-    if ((byte_at(bytes, i + k) & 0xC0) != 0x80) return 0;
-  }
-  return size;
-}
 
 }  // namespace
 
 std::string to_hex(std::string_view bytes) {
   std::string text;
-  text.reserve(bytes.size() * 2);
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
-    text += kHexDigits[byte_at(bytes, i) >> 4];
-    text += kHexDigits[byte_at(bytes, i) & 0xF];
-  }
+  boost::algorithm::hex_lower(bytes.begin(), bytes.end(), std::back_inserter(text));
   return text;
 }
 
-std::optional<std::string> from_hex(std::string_view text) {
-  if (text.size() % 2 != 0) return std::nullopt;
-  std::string bytes;
-  bytes.reserve(text.size() / 2);
-  for (std::size_t i = 0; i < text.size(); i += 2) {
-    const int high = hex_value(text[i]);
-    const int low = hex_value(text[i + 1]);
-    if (high < 0 || low < 0) return std::nullopt;
-    bytes += static_cast<char>(high * 16 + low);
-  }
-  return bytes;
+std::optional<std::string> from_hex(std::string_view text) try {
+  return boost::algorithm::unhex(std::string(text));
+} catch (const boost::algorithm::hex_decode_error&) {
+  return std::nullopt;
 }
 
 std::string to_base64(std::string_view bytes) {
@@ -110,35 +61,30 @@ std::optional<std::string> from_base64(std::string_view text) {
 
 std::string printable(std::string_view bytes, std::size_t length_max) {
   std::string text;
-  for (std::size_t i = 0; i < bytes.size(); ++i) {
+  for (const char c : bytes) {
     if (text.size() >= length_max) {
       text += "...";
       break;
     }
-    const char c = bytes[i];
     if (c == '\\') {
       text += "\\\\";
     } else if (c >= ' ' && c <= '~') {
       text += c;
     } else {
-      text += "\\x";
-      text += kHexDigits[byte_at(bytes, i) >> 4];
-      text += kHexDigits[byte_at(bytes, i) & 0xF];
+      text += "\\x" + to_hex({&c, 1});
     }
   }
   return text;
 }
 
 bool is_text(std::string_view bytes) {
-  for (std::size_t i = 0; i < bytes.size();) {
-    while (i + 1 < bytes.size() && bytes[i] >= ' ' && bytes[i] <= '~') ++i;  // most of a text
-    const std::size_t size = utf8_sequence_size(bytes, i);
-    if (size == 0) return false;
-    const std::uint8_t lead = byte_at(bytes, i);
-    if (lead < 0x20 && lead != '\t' && lead != '\n') return false;
-    if (lead == 0x7F) return false;
-    if (lead == 0xC2 && byte_at(bytes, i + 1) < 0xA0) return false;  // the C1 controls
-    i += size;
+  namespace utf = boost::locale::utf;
+  for (const char* at = bytes.begin(); at != bytes.end();) {
+    while (at + 1 != bytes.end() && *at >= ' ' && *at <= '~') ++at;  // most of a text
+    const utf::code_point code = utf::utf_traits<char>::decode(at, bytes.end());
+    const bool is_control = code < 0x20 || (code >= 0x7F && code < 0xA0);
+    if (!utf::is_valid_codepoint(code) || (is_control && code != '\t' && code != '\n'))
+      return false;
   }
   return true;
 }

@@ -33,17 +33,20 @@ std::optional<std::uint64_t> find_number(const Json& object, const std::string& 
   return found->get<std::uint64_t>();
 }
 
+std::size_t end_of_string(std::string_view text, std::size_t begin) {
+  for (std::size_t at = begin; (at = text.find(text[begin], at + 1)) != text.npos;) {
+    const std::size_t backslashes = at - 1 - text.find_last_not_of('\\', at - 1);
+    if (backslashes % 2 == 0) return at;
+  }
+  return text.size();
+}
+
 Status check_json_limits(std::string_view text, std::size_t items_max) {
   std::size_t levels = 0;
   std::size_t items = 0;
-  bool is_in_string = false;
   for (std::size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
-    if (c == '"') is_in_string = !is_in_string;
-    if (is_in_string) {
-      if (c == '\\') ++i;
-      continue;
-    }
+    if (c == '"') i = end_of_string(text, i);
     const bool opens = c == '[' || c == '{';
     if ((c == ']' || c == '}') && levels > 0) --levels;
     if (opens && ++levels > kJsonLevelsMax) {

@@ -27,6 +27,9 @@ std::optional<std::uint64_t> find_number(const Json& object, const std::string& 
 // The most levels of lists and objects. Copying or printing a value takes stack for each level.
 constexpr std::size_t kJsonLevelsMax = 64;
 
+// The index of the quote that closes the one at `begin`; the size of the text if none does.
+std::size_t end_of_string(std::string_view text, std::size_t begin);
+
 // kOverLimit if the text has more than kJsonLevelsMax levels, or more than `items_max` fields and
 // elements in all. An empty list or object counts as having one. The text need not be valid.
 Status check_json_limits(std::string_view text, std::size_t items_max);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
@@ -8,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/latency_counts.h"
 
 namespace rkv {
@@ -34,7 +35,8 @@ struct Metric {
 // of series is bounded.
 struct MetricFamily {
   // Takes one series: the values of the labels, and its number.
-  using Add = FunctionRef<void(std::initializer_list<std::string_view> labels, double number)>;
+  using Add =
+      absl::FunctionRef<void(std::initializer_list<std::string_view> labels, double number)>;
 
   std::string name;  // as Prometheus gets it
   Metric::Kind kind = Metric::Kind::kGauge;

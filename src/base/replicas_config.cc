@@ -112,9 +112,7 @@ Result<ReplicaAddress> parse_line(const std::vector<std::string_view>& fields) {
 }
 
 bool same_host(std::string_view a, std::string_view b) {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [&](char x, char y) { return lower(x) == lower(y); });
+  return in_lower_case(a) == in_lower_case(b);
 }
 
 // A port on which both replicas would listen at the same host; 0 if there is none.

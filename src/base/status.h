@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "base/check.h"
 
@@ -87,33 +87,21 @@ class [[nodiscard]] Status {
 
 // A value, or a Status with the reason why there is none.
 template <typename T>
-class [[nodiscard]] Result {
+class [[nodiscard]] Result : public std::expected<T, Status> {
  public:
-  Result(T value) : content_(std::move(value)) {}
-  Result(Status status) : content_(std::move(status)) {
-    RKV_CHECK(!std::get<Status>(content_).ok(), "a result without a value needs a reason");
+  Result(T value) : std::expected<T, Status>(std::in_place, std::move(value)) {}
+  Result(Status status) : std::expected<T, Status>(std::unexpect, std::move(status)) {
+    RKV_CHECK(!this->error().ok(), "a result without a value needs a reason");
   }
 
-  bool ok() const { return std::holds_alternative<T>(content_); }
-
+  bool ok() const { return this->has_value(); }
   // Success when there is a value.
-  Status status() const { return ok() ? Status() : std::get<Status>(content_); }
-
-  T& value() & {
-    RKV_CHECK(ok(), "value of a failed result");
-    return std::get<T>(content_);
+  Status status() const { return ok() ? Status() : this->error(); }
+  template <typename Self>
+  auto&& value(this Self&& self) {
+    RKV_CHECK(self.ok(), "value of a failed result");
+    return *std::forward<Self>(self);
   }
-  const T& value() const& {
-    RKV_CHECK(ok(), "value of a failed result");
-    return std::get<T>(content_);
-  }
-  T&& value() && {
-    RKV_CHECK(ok(), "value of a failed result");
-    return std::get<T>(std::move(content_));
-  }
-
- private:
-  std::variant<T, Status> content_;
 };
 
 }  // namespace rkv

@@ -41,7 +41,7 @@ Connection::Connection(Result<client::Target> target, const client::ClientOption
 
 Connection::~Connection() { close(); }
 
-Status Connection::use(FunctionRef<void(client::Client&)> call) {
+Status Connection::use(absl::FunctionRef<void(client::Client&)> call) {
   try {
     if (Status status = open(); !status.ok()) return status;
     call(*client_);

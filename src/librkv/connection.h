@@ -1,11 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <sys/types.h>
 
 #include <cstdint>
 #include <memory>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "client/core/client.h"
 
@@ -39,7 +39,7 @@ class Connection {
 
   // Runs `call` with the client of this process, or returns why there is none. Passes
   // std::bad_alloc on, and then begins anew at the next use.
-  Status use(FunctionRef<void(client::Client&)> call);
+  Status use(absl::FunctionRef<void(client::Client&)> call);
   // Sets ClientOptions::is_large for all later uses.
   void use_large_bounds() noexcept;
 

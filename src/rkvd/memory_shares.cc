@@ -20,7 +20,7 @@ constexpr std::size_t kSharedMemoryMax = 1024 * kMib;
 }  // namespace
 
 Status share_memory(Options& options, std::uint64_t allowed,
-                    FunctionRef<bool(const std::string& option)> is_given) {
+                    absl::FunctionRef<bool(const std::string& option)> is_given) {
   const bool is_chosen = options.memory_bytes != 0;
   if (is_chosen && options.memory_bytes < kMemoryMin) {
     return Status::invalid("--memory-mb must be at least " + std::to_string(kMemoryMin / kMib) +

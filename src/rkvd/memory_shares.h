@@ -1,9 +1,10 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <string>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "rkvd/daemon_options.h"
 
@@ -13,6 +14,6 @@ namespace rkv::daemon {
 // 0, it becomes half of `allowed`. An option that `is_given` keeps its value, and the cache gets
 // that much less. kInvalid if --memory-mb leaves too little for the cache.
 Status share_memory(Options& options, std::uint64_t allowed,
-                    FunctionRef<bool(const std::string& option)> is_given);
+                    absl::FunctionRef<bool(const std::string& option)> is_given);
 
 }  // namespace rkv::daemon

@@ -6,7 +6,8 @@
 
 namespace rkv::rpc {
 
-bool CallOutput::append(std::size_t size_max, FunctionRef<bool(XDR*)> encode, Extent* extent) {
+bool CallOutput::append(std::size_t size_max, absl::FunctionRef<bool(XDR*)> encode,
+                        Extent* extent) {
   const std::uint64_t begin = written_ + size();
   // A call probably needs about as much room as the previous one.
   if (!append_record(buffer_, size_hint_, size_max, encode)) return false;

@@ -1,10 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 
-#include "base/function_ref.h"
 #include "os/net/byte_stream.h"
 #include "rpc/record.h"
 #include "rpc/xdr_stream.h"
@@ -24,7 +25,7 @@ class CallOutput {
   };
 
   // Appends one record as append_record() does; false if it cannot be encoded within `size_max`.
-  bool append(std::size_t size_max, FunctionRef<bool(XDR*)> encode, Extent* extent);
+  bool append(std::size_t size_max, absl::FunctionRef<bool(XDR*)> encode, Extent* extent);
   // Takes back the record that was appended last. No byte of it may have been written.
   void retract(const Extent& extent);
   // Makes sure that a record is never written. No byte of it may have been written yet.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <rpc/rpc.h>
 
 #include <compare>
@@ -8,7 +9,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/function_ref.h"
 #include "os/net/endpoint.h"
 #include "rpc/rpc_header.h"
 
@@ -48,7 +48,7 @@ class Caller {
 
   // Sends one reply message. Returns false, and sends nothing, if it cannot be encoded within the
   // limits.
-  virtual bool send(FunctionRef<bool(XDR*)> encode) = 0;
+  virtual bool send(absl::FunctionRef<bool(XDR*)> encode) = 0;
   // Sends a successful reply, or one that says that the results do not fit this transport. False if
   // neither can be sent.
   virtual bool send_results(const ProcedureId& procedure, std::uint32_t xid, xdrproc_t routine,

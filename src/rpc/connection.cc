@@ -308,7 +308,7 @@ bool Connection::is_secure_enough() {
   return true;
 }
 
-bool Connection::send(FunctionRef<bool(XDR*)> encode) {
+bool Connection::send(absl::FunctionRef<bool(XDR*)> encode) {
   const std::size_t before = output_size();
   if (!append_record(output_, kReplySizeHint, server_.limits_.record_size_max, encode))
     return false;

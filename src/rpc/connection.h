@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <rpc/rpc.h>
 
 #include <cstddef>
@@ -12,7 +13,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/function_ref.h"
 #include "base/time.h"
 #include "os/net/byte_stream.h"
 #include "os/net/event_loop.h"
@@ -44,7 +44,7 @@ class Connection final : public net::EventLoop::Handler, public Caller {
   // input until then.
   void finish();
 
-  bool send(FunctionRef<bool(XDR*)> encode) override;
+  bool send(absl::FunctionRef<bool(XDR*)> encode) override;
   ReplyHandle call_handed_over() override;
   void call_answered() override;
   int descriptor() const override { return descriptor_; }

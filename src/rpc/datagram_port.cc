@@ -96,7 +96,7 @@ ProcedureId called_procedure(std::string_view message) {
 
 // ---- the sender of a datagram
 
-bool DatagramCaller::send(FunctionRef<bool(XDR*)> encode) {
+bool DatagramCaller::send(absl::FunctionRef<bool(XDR*)> encode) {
   return port_.queue(ends_, call_, encode);
 }
 
@@ -262,7 +262,7 @@ bool DatagramPort::take_copy(const DatagramEnds& ends, std::string_view key) {
 void DatagramPort::stop_reading() { server_.loop_.unwatch(descriptor_); }
 
 bool DatagramPort::queue(const DatagramEnds& ends, const std::optional<DuplicateCache::Call>& call,
-                         FunctionRef<bool(XDR*)> encode) {
+                         absl::FunctionRef<bool(XDR*)> encode) {
   const std::size_t before = output_.content().size();
   if (!append_record(output_, 0, kDatagramSizeMax, encode)) return false;
   const std::size_t size = output_.content().size() - before;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -12,7 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "os/net/address.h"
 #include "os/net/event_loop.h"
@@ -46,7 +46,7 @@ class DatagramCaller final : public Caller {
                  std::optional<DuplicateCache::Call> call)
       : Caller(server), port_(port), ends_(ends), call_(call) {}
 
-  bool send(FunctionRef<bool(XDR*)> encode) override;
+  bool send(absl::FunctionRef<bool(XDR*)> encode) override;
   // If the results are too long for a datagram, the client gets the procedure's datagram reply if
   // that may be used for results, otherwise SYSTEM_ERR.
   bool send_results(const ProcedureId& procedure, std::uint32_t xid, xdrproc_t routine,
@@ -92,7 +92,7 @@ class DatagramPort final : public net::EventLoop::Handler {
   // Queues a reply. With a `call`, the reply is also remembered for copies of it, even if there is
   // no room in the queue and it is lost. False if it does not encode within kDatagramSizeMax.
   bool queue(const DatagramEnds& ends, const std::optional<DuplicateCache::Call>& call,
-             FunctionRef<bool(XDR*)> encode);
+             absl::FunctionRef<bool(XDR*)> encode);
 
   // Keeps the sender of a call that is answered later. There must be room: see is_full().
   ReplyHandle hold(const DatagramEnds& ends, const std::optional<DuplicateCache::Call>& call);

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "base/caller_probe.h"
-#include "base/function_ref.h"
 #include "os/net/byte_stream.h"
 #include "os/net/endpoint.h"
 #include "rpc/caller.h"

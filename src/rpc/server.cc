@@ -292,7 +292,7 @@ void Server::token_released(std::size_t request_size) {
 }
 
 void Server::use_token(const ReplyHandle& handle, std::size_t request_size,
-                       FunctionRef<void(Caller&)> answer) {
+                       absl::FunctionRef<void(Caller&)> answer) {
   RKV_CHECK(loop_.in_loop_thread(), "calls are answered on the loop's thread");
   token_released(request_size);
   if (handle.transport == net::Transport::kUdp) {

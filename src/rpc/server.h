@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <rpc/rpc.h>
 
 #include <cstddef>
@@ -11,7 +12,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
@@ -274,7 +274,7 @@ class Server {
   Connection* connection_at(const ReplyHandle& handle) const;
   // Ends the wait of a call: runs `answer` on its caller, unless its connection is lost.
   void use_token(const ReplyHandle& handle, std::size_t request_size,
-                 FunctionRef<void(Caller&)> answer);
+                 absl::FunctionRef<void(Caller&)> answer);
 
   // Each turn.
   void read_left_over();

@@ -1,12 +1,12 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <rpc/rpc.h>
 
 #include <cstddef>
 #include <cstring>
 #include <string_view>
 
-#include "base/function_ref.h"
 #include "base/xdr.h"
 #include "rpc/record.h"
 
@@ -75,7 +75,7 @@ bool decode_all(std::string_view bytes, XdrRoutine<T> routine, T* value) {
 // `encode` fails, it is called again with more room, up to `size_max` bytes of record. If it still
 // fails, returns false and leaves `out` unchanged.
 bool append_record(OutputBuffer& out, std::size_t size_hint, std::size_t size_max,
-                   FunctionRef<bool(XDR*)> encode);
+                   absl::FunctionRef<bool(XDR*)> encode);
 
 template <typename T>
 bool_t xdr_fields(XDR* stream, T* value) {

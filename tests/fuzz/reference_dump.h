@@ -6,8 +6,7 @@
 
 namespace rkv::fuzz {
 
-// Each function says whether the quick code of dumps agrees with a plain and slow way. Those ways
-// are the ones of release 0.4.0.
+// Each function says whether the quick code of dumps agrees with a plain and slow way.
 
 // `parser` has kDumpLineItemsMax, and gives what parse_json() gives.
 bool parses_as_reference(LineParser& parser, std::string_view line);

@@ -1,6 +1,7 @@
 #pragma once
 
-#include "base/function_ref.h"
+#include <absl/functional/function_ref.h>
+
 #include "base/status.h"
 #include "base/time.h"
 #include "client/core/client.h"
@@ -15,6 +16,6 @@ Status try_to_read(Client& client, Duration timeout);
 // Checks whether some replica takes a put now, without changing a key. Replication forward can only
 // be tried with a del, which a full disk takes too. A replica reports that as success until it
 // hears of a peer's lack of room. So `check_room` is asked too there.
-Status try_to_write(Client& client, Duration timeout, FunctionRef<Status()> check_room);
+Status try_to_write(Client& client, Duration timeout, absl::FunctionRef<Status()> check_room);
 
 }  // namespace rkv::client

@@ -19,34 +19,24 @@ constexpr std::size_t kRequestItemsMax = 50'000;
 // `bytes` has at most kMessageSizeMax. `message` must be empty.
 Error parse_binary(std::string_view bytes, Message& message);
 
-// Reads the objects of one body, by protobuf's mapping for JSON. Like protobuf's own parser, it
-// also takes single quotes, names without quotes, a comma before a closing bracket, and one value
-// in place of a list. Like etcd, it takes line breaks in base64.
+// Reads the objects of one body with protobuf's parser for JSON. That parser also takes single
+// quotes, names without quotes, a comma before a closing bracket, and one value in place of a list.
+// As in etcd, base64 may have line breaks.
 class JsonParser {
  public:
   // `body` must outlive the object.
-  explicit JsonParser(std::string_view body) : body_(body), rest_(body) {}
+  explicit JsonParser(std::string_view body) : rest_(body) {}
 
   // Whether only blanks are left.
   bool is_at_end();
-  // Fills an empty message from the next object. The text of an error names the field or the
-  // offset. It has nothing of the input, and is valid for as long as the parser.
+  // Fills an empty message from the next object. The text of an error names the field, if one is
+  // wrong. It is valid for as long as the parser.
   Error next(Message& message);
 
  private:
-  struct Place;
+  std::string take_object();
+  Error refuse(std::string_view problem);
 
-  bool take(char wanted);
-  bool take_string(std::string& text);
-  bool take_scalar(std::string& text, bool& is_quoted);
-  bool take_members(char closing, const Place& place, Message* message);
-  bool take_member(const Place& object, Message* message);
-  bool take_value(const Place& place, Message* message);
-  bool count_item();
-  bool fail(const Place& place, std::string_view problem);
-  bool fail_syntax();
-
-  const std::string_view body_;
   std::string_view rest_;
   std::size_t items_ = 0;  // of all objects so far
   std::string problem_;

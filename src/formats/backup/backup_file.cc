@@ -106,7 +106,7 @@ Status BackupFile::begin_snapshot(const std::string& spool_folder) {
   return snapshot_->contents().check_fit();
 }
 
-Status BackupFile::read(FunctionRef<Status(restore::Record& record)> visitor) {
+Status BackupFile::read(absl::FunctionRef<Status(restore::Record& record)> visitor) {
   const bool is_again = std::exchange(was_read_, true);
   Status status;
   if (is_again && snapshot_ == nullptr) {
@@ -125,7 +125,7 @@ Status BackupFile::read(FunctionRef<Status(restore::Record& record)> visitor) {
   return Status::invalid("the file has changed since it was checked");
 }
 
-Status BackupFile::read_dump(FunctionRef<Status(restore::Record& record)> visitor) {
+Status BackupFile::read_dump(absl::FunctionRef<Status(restore::Record& record)> visitor) {
   std::optional<DumpReader::Entry> entry = std::move(first_entry_);
   while (entry) {
     restore::Record record{std::move(entry->key),
@@ -141,7 +141,7 @@ Status BackupFile::read_dump(FunctionRef<Status(restore::Record& record)> visito
   return {};
 }
 
-Status BackupFile::read_snapshot(FunctionRef<Status(restore::Record& record)> visitor) const {
+Status BackupFile::read_snapshot(absl::FunctionRef<Status(restore::Record& record)> visitor) const {
   std::map<kv::LeaseId, kv::LeaseId> new_ids;
   const auto id_for = [&](kv::LeaseId id) {
     if (id == 0 || first_lease_id_ == 0) return id;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -9,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "formats/dump/dump_format.h"
 #include "formats/etcd_snapshot/reader.h"
@@ -43,7 +44,7 @@ class BackupFile {
 
   // Visits all records, up to the first failure. A dump is known to be good only at the end. A
   // second call fails if the file has changed.
-  Status read(FunctionRef<Status(restore::Record& record)> visitor);
+  Status read(absl::FunctionRef<Status(restore::Record& record)> visitor);
 
   // Before the end of read(), only is_snapshot and revision are known.
   const restore::Contents& contents() const { return contents_; }
@@ -73,8 +74,8 @@ class BackupFile {
   Result<std::size_t> read_text(char* buffer, std::size_t size);
   Status begin_dump();
   Status begin_snapshot(const std::string& spool_folder);
-  Status read_dump(FunctionRef<Status(restore::Record& record)> visitor);
-  Status read_snapshot(FunctionRef<Status(restore::Record& record)> visitor) const;
+  Status read_dump(absl::FunctionRef<Status(restore::Record& record)> visitor);
+  Status read_snapshot(absl::FunctionRef<Status(restore::Record& record)> visitor) const;
   Status count(const restore::Record& record);
   Status as_fault_of_file(const Status& failure) const;
 

@@ -161,15 +161,13 @@ Result<std::optional<DumpReader::Entry>> DumpReader::take(std::string_view line)
   }
   if (line.find_first_not_of(" \t\r") == std::string_view::npos) return std::optional<Entry>();
   if (ended_ && !ignores_hash_) return failure("there is text after the end of the dump");
-  const Json json = parser_.parse(line);
-  if (json.is_object()) return take_json(json);
+  const Result<Json> json = parser_.parse(line);
+  if (json.ok()) return take_json(json.value());
   if (line == "{" || line == "{\r") {
     return failure(
         "a dump has one object on each line, but this one is indented; 'jq -c .' mends it");
   }
-  const Status limits = check_json_limits(line, kDumpLineItemsMax);
-  if (!limits.ok()) return failure(limits.reason(), limits.code());
-  return failure("this is not a JSON object in UTF-8; is the dump cut off here?");
+  return failure(json.status().reason(), json.status().code());
 }
 
 Result<std::optional<DumpReader::Entry>> DumpReader::take_json(const Json& json) {

@@ -1,5 +1,6 @@
 #include "formats/etcd_snapshot/accounts.h"
 
+#include <absl/functional/function_ref.h>
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -8,20 +9,10 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/function_ref.h"
 #include "formats/etcd_snapshot/protobuf.h"
 
 namespace rkv::snapshot {
 namespace {
-
-// False if the message is wrong, or if `take` says so of a field.
-bool take_fields(std::string_view message, FunctionRef<bool(const Field&)> take) {
-  while (!message.empty()) {
-    const std::optional<Field> field = take_field(message);
-    if (!field || !take(*field)) return false;
-  }
-  return true;
-}
 
 // Collects the records. A known field of the wrong type is damage: to take it as missing could
 // widen a right.

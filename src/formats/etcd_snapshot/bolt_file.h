@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -8,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "formats/etcd_snapshot/format.h"
 
@@ -45,7 +46,7 @@ class BoltFile {
   bool has_bucket(std::string_view name) const { return buckets_.contains(name); }
 
   // Visits the elements of a bucket in their order, up to the first failure.
-  using Visitor = FunctionRef<Status(std::string_view key, std::string_view value)>;
+  using Visitor = absl::FunctionRef<Status(std::string_view key, std::string_view value)>;
   Status visit(std::string_view bucket, Visitor visitor) const;
 
  private:

@@ -21,14 +21,13 @@ struct Fields {
 
 std::optional<Fields> fields_of(std::string_view bytes) {
   Fields fields;
-  while (!bytes.empty()) {
-    const std::optional<Field> field = take_field(bytes);
-    if (!field) return std::nullopt;
-    if (field->id >= Fields::kCount) continue;
-    if (field->is_number) fields.numbers.at(field->id) = field->number;
-    if (!field->is_number) fields.texts.at(field->id) = field->bytes;
-  }
-  return fields;
+  const bool is_whole = take_fields(bytes, [&fields](const Field& field) {
+    if (field.id >= Fields::kCount) return true;
+    if (field.is_number) fields.numbers.at(field.id) = field.number;
+    if (!field.is_number) fields.texts.at(field.id) = field.bytes;
+    return true;
+  });
+  return is_whole ? std::optional(fields) : std::nullopt;
 }
 
 }  // namespace

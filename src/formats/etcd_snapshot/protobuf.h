@@ -1,7 +1,8 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -10,17 +11,17 @@ namespace rkv::snapshot {
 // As much of protobuf as the records of etcd need: fields of numbers and of bytes. Pure.
 
 // These leave out a field that is 0 or empty.
-void append_field(std::string& out, std::uint64_t field, std::uint64_t number);
-void append_field(std::string& out, std::uint64_t field, std::string_view bytes);
+void append_field(std::string& out, std::uint32_t field, std::uint64_t number);
+void append_field(std::string& out, std::uint32_t field, std::string_view bytes);
 
 struct Field {
-  std::uint64_t id = 0;
+  std::uint32_t id = 0;
   bool is_number = false;
   std::uint64_t number = 0;
-  std::string_view bytes;  // refers to the message
+  std::string_view bytes = {};  // refers to the message
 };
 
-// Takes the first field off a message. Nothing: it is cut off, or of another type.
-std::optional<Field> take_field(std::string_view& message);
+// Gives each field to `take`. False if that says so, or if a field is cut off or of another type.
+bool take_fields(std::string_view message, absl::FunctionRef<bool(const Field&)> take);
 
 }  // namespace rkv::snapshot

@@ -215,7 +215,7 @@ Status Reader::count_keys() {
   return status;
 }
 
-Status Reader::visit_as_stored(FunctionRef<Status(KeyRecord record)> visitor) const {
+Status Reader::visit_as_stored(absl::FunctionRef<Status(KeyRecord record)> visitor) const {
   std::size_t number = 0;
   return file_.visit("key", [&](std::string_view place, std::string_view bytes) {
     if (number < is_present_.size() && !is_present_[number++]) return Status();
@@ -225,7 +225,7 @@ Status Reader::visit_as_stored(FunctionRef<Status(KeyRecord record)> visitor) co
   });
 }
 
-Status Reader::visit(FunctionRef<Status(const KeyRecord& record)> visitor) const {
+Status Reader::visit(absl::FunctionRef<Status(const KeyRecord& record)> visitor) const {
   return visit_as_stored([&](KeyRecord record) {
     if (!contents_.lease_ttls_ms.contains(record.lease)) record.lease = 0;
     return visitor(record);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -8,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "formats/etcd_snapshot/bolt_file.h"
@@ -54,7 +55,7 @@ class Reader {
   bool is_of_gateway() const { return !file_.has_bucket("members"); }
   // Visits each key once, in the order of the revisions, up to the first failure. A key whose lease
   // has no record comes without a lease.
-  Status visit(FunctionRef<Status(const KeyRecord& record)> visitor) const;
+  Status visit(absl::FunctionRef<Status(const KeyRecord& record)> visitor) const;
 
  private:
   explicit Reader(BoltFile file) : file_(std::move(file)) {}
@@ -62,7 +63,7 @@ class Reader {
   Status read_marks();
   Status read_alarms();
   Status find_present_records();
-  Status visit_as_stored(FunctionRef<Status(KeyRecord record)> visitor) const;
+  Status visit_as_stored(absl::FunctionRef<Status(KeyRecord record)> visitor) const;
   Status count_keys();
 
   BoltFile file_;

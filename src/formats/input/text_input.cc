@@ -14,11 +14,7 @@
 namespace rkv::input {
 namespace {
 
-constexpr std::size_t kUnitsAtOnce = 16 * 1024;
-
-constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
-constexpr std::string_view kUtf16LittleMark = "\xff\xfe";
-constexpr std::string_view kUtf16BigMark = "\xfe\xff";
+constexpr std::size_t kBytesAtOnce = 16 * 1024;
 
 // All beginnings of packed data.
 std::vector<std::string> packing_marks() {
@@ -39,21 +35,21 @@ class PeekedInput : public Input {
   // The mark at the beginning of the input; empty if it has none of these. Reads no more bytes than
   // necessary.
   Result<std::string_view> find_mark(const std::vector<std::string_view>& marks) {
-    while (true) {
-      bool may_be_one = false;
-      for (const std::string_view mark : marks) {
-        if (beginning_.starts_with(mark)) return mark;
-        may_be_one |= mark.starts_with(beginning_);
-      }
-      if (!may_be_one) return std::string_view();
+    const auto may_follow = [this](std::string_view mark) {
+      return mark.size() > beginning_.size() && mark.starts_with(beginning_);
+    };
+    while (!has_ended_ && std::ranges::any_of(marks, may_follow)) {
       const std::size_t held = beginning_.size();
-      beginning_.resize(held + kUnitsAtOnce);
-      const Result<std::size_t> count = input_.read(beginning_.data() + held, kUnitsAtOnce);
+      beginning_.resize(held + kBytesAtOnce);
+      const Result<std::size_t> count = input_.read(beginning_.data() + held, kBytesAtOnce);
       beginning_.resize(held + (count.ok() ? count.value() : 0));
       if (!count.ok()) return count.status();
       has_ended_ = count.value() == 0;
-      if (has_ended_) return std::string_view();
     }
+    for (const std::string_view mark : marks) {
+      if (beginning_.starts_with(mark)) return mark;
+    }
+    return std::string_view();
   }
   void skip(std::size_t size) { beginning_.erase(0, size); }
 
@@ -73,27 +69,25 @@ class PeekedInput : public Input {
   bool has_ended_ = false;  // a terminal could give more after its end
 };
 
-// Converts UTF-16 to UTF-8. The input has no byte order mark any more.
-class Utf16Input : public Input {
+// Converts another encoding to UTF-8. The input has no byte order mark any more.
+class DecodedInput : public Input {
  public:
-  Utf16Input(Input& input, std::string_view mark) : input_(input), mark_(mark) {}
+  DecodedInput(Input& input, const char* encoding) : input_(input), encoding_(encoding) {}
 
   Result<std::size_t> read(char* buffer, std::size_t size) override {
     while (text_.empty()) {
-      const std::size_t held = units_.size();
-      units_.resize(kUnitsAtOnce);
-      const Result<std::size_t> count = input_.read(units_.data() + held, kUnitsAtOnce - held);
+      const std::size_t held = bytes_.size();
+      bytes_.resize(kBytesAtOnce);
+      const Result<std::size_t> count = input_.read(bytes_.data() + held, kBytesAtOnce - held);
       if (!count.ok()) return count.status();
-      units_.resize(held + count.value());
-      if (units_.empty()) return std::size_t{0};
-      const std::size_t whole = count.value() == 0 ? held : whole_characters();
-      Result<std::string> text = to_utf8(mark_ + units_.substr(0, whole));
+      bytes_.resize(held + count.value());
+      if (bytes_.empty()) return std::size_t{0};
+      Result<std::string> text = take_characters(encoding_, bytes_, count.value() == 0);
       if (!text.ok()) {
         return Status::invalid(
             fmt::format("{}: {}", printable(name(), 300), text.status().reason()));
       }
       text_ = std::move(text).value();
-      units_.erase(0, whole);
     }
     const std::size_t count = text_.copy(buffer, size);
     text_.erase(0, count);
@@ -103,18 +97,9 @@ class Utf16Input : public Input {
   const std::string& name() const override { return input_.name(); }
 
  private:
-  // How many bytes of units_ are whole characters: one may have two units, of two bytes each.
-  std::size_t whole_characters() const {
-    const std::size_t even = units_.size() / 2 * 2;
-    if (even == 0) return 0;
-    const char high_byte = units_[mark_ == kUtf16BigMark ? even - 2 : even - 1];
-    const bool is_first_of_two = (static_cast<unsigned char>(high_byte) & 0xfc) == 0xd8;
-    return is_first_of_two ? even - 2 : even;
-  }
-
   Input& input_;
-  const std::string mark_;
-  std::string units_;  // read and not converted yet
+  const char* const encoding_;
+  std::string bytes_;  // read and not converted yet
   std::string text_;   // converted and not returned yet
 };
 
@@ -137,16 +122,14 @@ Status TextInput::open() {
   }
 
   auto text = std::make_unique<PeekedInput>(*top_);
-  const Result<std::string_view> mark =
-      text->find_mark({kUtf32Marks[0], kUtf32Marks[1], kUtf8Mark, kUtf16LittleMark, kUtf16BigMark});
+  std::vector<std::string_view> text_marks = {kUtf8Mark};
+  for (const MarkedEncoding& each : kMarkedEncodings) text_marks.push_back(each.mark);
+  const Result<std::string_view> mark = text->find_mark(text_marks);
   if (!mark.ok()) return mark.status();
-  if (const Status known = check_not_utf32(mark.value()); !known.ok()) {
-    return known.with_reason(fmt::format("{}: {}", printable(name(), 300), known.reason()));
-  }
   text->skip(mark.value().size());
   add(std::move(text));
-  if (mark.value() == kUtf16LittleMark || mark.value() == kUtf16BigMark) {
-    add(std::make_unique<Utf16Input>(*top_, mark.value()));
+  for (const auto& [its_mark, encoding] : kMarkedEncodings) {
+    if (its_mark == mark.value()) add(std::make_unique<DecodedInput>(*top_, encoding));
   }
   return Status();
 }

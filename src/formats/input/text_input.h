@@ -10,7 +10,7 @@ namespace rkv::input {
 
 // A text file as the readers of rkv expect it, even if an editor, Windows or a backup program has
 // changed its form. Data packed with gzip or zstd is unpacked, a byte order mark is removed, and
-// UTF-16 with such a mark is converted to UTF-8. All other bytes are unchanged.
+// the encoding that such a mark names is converted to UTF-8. All other bytes are unchanged.
 class TextInput : public Input {
  public:
   // `input` must outlive it, and must not be read by others.

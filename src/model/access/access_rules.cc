@@ -1,3 +1,5 @@
+// Compiled alone: it needs ISA-L, which librkv does without.
+
 #include "model/access/access_rules.h"
 
 #include <fmt/format.h>
@@ -85,7 +87,7 @@ AccessRules::Granted& AccessRules::granted_by(const AccessLine& line) {
   return line.name.empty() ? by_network_[line.network] : by_name_[line.name];
 }
 
-bool AccessRules::any(const Caller& caller, FunctionRef<bool(const Granted&)> test) const {
+bool AccessRules::any(const Caller& caller, absl::FunctionRef<bool(const Granted&)> test) const {
   const auto holds = [test](const ByName& all, std::string_view name) {
     const auto found = all.find(name);
     return found != all.end() && test(found->second);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -8,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "model/access/access_file.h"
 #include "model/access/caller.h"
@@ -89,7 +90,7 @@ class AccessRules {
 
   Granted& granted_by(const AccessLine& line);
   // Whether `test` holds for what some name or network of the caller was granted.
-  bool any(const Caller& caller, FunctionRef<bool(const Granted&)> test) const;
+  bool any(const Caller& caller, absl::FunctionRef<bool(const Granted&)> test) const;
   bool has_standing(const Caller& caller, Needs::Standing standing) const;
   bool covers(const Caller& caller, const Needs::Keys& keys) const;
 

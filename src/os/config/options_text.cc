@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
@@ -77,10 +76,8 @@ std::optional<Quoted> quoted(std::string_view text) {
 }
 
 std::string option_named(std::string_view key) {
-  std::string name(key);
-  for (char& c : name) {
-    c = c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
+  std::string name = in_lower_case(key);
+  std::ranges::replace(name, '_', '-');
   return name;
 }
 

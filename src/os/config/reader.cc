@@ -69,8 +69,8 @@ Status store_command_line(const Syntax& syntax, int argument_count, const char* 
 
 Status store_environment(const Syntax& syntax, const char* const* environment,
                          po::variables_map& values) {
-  std::string prefix = syntax.program + "_";
-  for (char& c : prefix) c = c == '-' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+  std::string prefix = in_upper_case(syntax.program + "_");
+  std::ranges::replace(prefix, '-', '_');
   po::parsed_options parsed(&syntax.known);
   for (; *environment != nullptr; ++environment) {
     const std::string_view line(*environment);

@@ -1,5 +1,6 @@
 #include "os/net/resolver.h"
 
+#include <absl/functional/function_ref.h>
 #include <netdb.h>
 
 #include <cerrno>
@@ -11,7 +12,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/function_ref.h"
 #include "os/net/last_addresses.h"
 
 namespace rkv::net {
@@ -27,7 +27,7 @@ std::string failure_text(int code) {
 
 // Runs `work` again while memory is short. An exception would end the program, since no caller can
 // catch it on the thread of a look-up.
-void insist(FunctionRef<void()> work) {
+void insist(absl::FunctionRef<void()> work) {
   for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
     try {
       return work();

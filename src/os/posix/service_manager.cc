@@ -1,11 +1,14 @@
+// Compiled alone: it needs libsystemd, which only the servers load.
+
 #include "os/posix/service_manager.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/socket.h>
-#include <sys/time.h>
-#include <sys/un.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
@@ -13,33 +16,10 @@
 #include <optional>
 #include <utility>
 
-#include "base/parse_number.h"
-
 namespace rkv::posix {
 namespace {
 
-constexpr int kFirstDescriptor = 3;  // after stdin, stdout and stderr
-constexpr timeval kNotifyTimeout = {1, 0};
-constexpr std::size_t kWatchdogMaxUs = 1'000'000ull * 3600 * 24 * 365;
-
-std::string take_variable(const char* name) {
-  const char* const value = getenv(name);
-  std::string taken = value == nullptr ? "" : value;
-  unsetenv(name);
-  return taken;
-}
-
-std::vector<std::string> split_names(const std::string& text) {
-  std::vector<std::string> names;
-  std::size_t begin = 0;
-  while (!text.empty()) {
-    const std::size_t colon = text.find(':', begin);
-    names.push_back(text.substr(begin, colon - begin));
-    if (colon == std::string::npos) break;
-    begin = colon + 1;
-  }
-  return names;
-}
+constexpr std::uint64_t kWatchdogMaxUs = 1'000'000ULL * 3600 * 24 * 365;
 
 std::optional<int> socket_option(int descriptor, int name) {
   int value = 0;
@@ -71,59 +51,40 @@ Result<InheritedSocket> check_socket(std::string name, int descriptor) {
   return InheritedSocket{std::move(name), descriptor, *type == SOCK_DGRAM};
 }
 
-Result<std::vector<InheritedSocket>> check_sockets(std::size_t count,
-                                                   const std::vector<std::string>& names) {
-  if (names.size() != count) {
-    return Status::invalid("LISTEN_FDS has " + std::to_string(count) + " sockets, LISTEN_FDNAMES " +
-                           std::to_string(names.size()) +
-                           " names; with systemd, write FileDescriptorName= in the .socket unit");
-  }
-  std::vector<InheritedSocket> sockets;
-  for (const std::string& name : names) {
-    Result<InheritedSocket> socket =
-        check_socket(name, kFirstDescriptor + static_cast<int>(sockets.size()));
-    if (!socket.ok()) return socket.status();
-    sockets.push_back(std::move(socket).value());
-  }
-  return sockets;
+// `message` has a line for each variable.
+Status notify(const std::string& message) {
+  const int result = sd_notify(0, message.c_str());
+  if (result >= 0) return {};
+  return Status::unavailable(fmt::format("cannot tell the service manager at NOTIFY_SOCKET={}: {}",
+                                         getenv("NOTIFY_SOCKET"), std::strerror(-result)));
 }
 
 }  // namespace
 
 Result<ServiceManager> ServiceManager::take_environment() {
   ServiceManager manager;
-  manager.notify_socket_ = take_variable("NOTIFY_SOCKET");
-  const Status watchdog = manager.take_watchdog();
-  if (!watchdog.ok()) return watchdog;
-  const std::string process = take_variable("LISTEN_PID");
-  const std::string count_text = take_variable("LISTEN_FDS");
-  const std::string names = take_variable("LISTEN_FDNAMES");
-  // Ignore variables for another process: a parent did not remove them.
-  if (process != std::to_string(getpid())) return manager;
-  const std::optional<std::size_t> count = parse_number<std::size_t>(count_text);
-  if (!count || *count > kSocketsMax) {
-    return Status::invalid("LISTEN_FDS is '" + count_text + "', not a number up to " +
-                           std::to_string(kSocketsMax));
+  std::uint64_t watchdog_us = 0;
+  if (sd_watchdog_enabled(1, &watchdog_us) < 0)
+    return Status::invalid("WATCHDOG_USEC or WATCHDOG_PID is not a positive number");
+  manager.watchdog_time_ =
+      microseconds(static_cast<std::int64_t>(std::min(watchdog_us, kWatchdogMaxUs)));
+  char** names = nullptr;
+  const int count = sd_listen_fds_with_names(1, &names);
+  Status status;
+  if (count < 0) {
+    status = Status::invalid(
+        fmt::format("LISTEN_FDS does not fit the open descriptors, or LISTEN_FDNAMES: {}",
+                    std::strerror(-count)));
   }
-  Result<std::vector<InheritedSocket>> sockets = check_sockets(*count, split_names(names));
-  if (!sockets.ok()) {
-    for (std::size_t i = 0; i < *count; ++i) close(kFirstDescriptor + static_cast<int>(i));
-    return sockets.status();
+  for (int i = 0; i < count; ++i) {
+    const Result<InheritedSocket> socket = check_socket(names[i], SD_LISTEN_FDS_START + i);
+    if (socket.ok()) manager.sockets_.push_back(socket.value());
+    if (status.ok()) status = socket.status();
+    free(names[i]);
   }
-  manager.sockets_ = std::move(sockets).value();
+  free(static_cast<void*>(names));
+  if (!status.ok()) return status;
   return manager;
-}
-
-Status ServiceManager::take_watchdog() {
-  const std::string time_text = take_variable("WATCHDOG_USEC");
-  const std::string process = take_variable("WATCHDOG_PID");
-  if (time_text.empty() || (!process.empty() && process != std::to_string(getpid()))) return {};
-  const std::optional<std::size_t> time_us = parse_number<std::size_t>(time_text);
-  if (!time_us || *time_us == 0 || *time_us > kWatchdogMaxUs) {
-    return Status::invalid("WATCHDOG_USEC is '" + time_text + "', not a number of microseconds");
-  }
-  watchdog_time_ = microseconds(static_cast<std::int64_t>(*time_us));
-  return {};
 }
 
 std::vector<InheritedSocket> ServiceManager::take_sockets() const {
@@ -147,30 +108,6 @@ Status ServiceManager::watch(bool watches) const {
 Status ServiceManager::stopping(std::string_view status) {
   for (const InheritedSocket& each : std::exchange(sockets_, {})) close(each.descriptor);
   return notify("STOPPING=1\nSTATUS=" + std::string(status));
-}
-
-Status ServiceManager::notify(const std::string& message) const {
-  if (notify_socket_.empty()) return {};
-  const std::string what = "cannot tell the service manager at NOTIFY_SOCKET=" + notify_socket_;
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  if (notify_socket_.size() >= sizeof address.sun_path) return Status::invalid(what + ": too long");
-  std::memcpy(address.sun_path, notify_socket_.data(), notify_socket_.size());
-  auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + notify_socket_.size());
-  if (address.sun_path[0] == '@') {
-    address.sun_path[0] = '\0';  // an abstract name, which ends with its last byte
-  } else {
-    ++size;
-  }
-  const int descriptor = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) return Status::internal(what + ": " + std::strerror(errno));
-  setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &kNotifyTimeout, sizeof kNotifyTimeout);
-  const ssize_t sent = sendto(descriptor, message.data(), message.size(), MSG_NOSIGNAL,
-                              reinterpret_cast<const sockaddr*>(&address), size);
-  const int error = errno;
-  close(descriptor);
-  if (sent < 0) return Status::unavailable(what + ": " + std::strerror(error));
-  return {};
 }
 
 }  // namespace rkv::posix

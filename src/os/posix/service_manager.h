@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,20 +24,18 @@ struct InheritedSocket {
 // service manager there are no sockets, and notifications do nothing. For one thread.
 class ServiceManager {
  public:
-  static constexpr std::size_t kSocketsMax = 16;  // more are refused
-
-  // Reads the variables and removes them from the environment, so that no child process uses them.
+  // Reads the variables of the sockets and the watchdog, and removes them from the environment.
   // Call it once, before any thread is started. Ignores sockets meant for another process. Fails
-  // unless all sockets are UDP or listening TCP sockets over IPv4 or IPv6. Then it closes all of
-  // them, and the reason names the variable or the socket.
+  // unless all sockets are UDP or listening TCP sockets over IPv4 or IPv6; the reason names the
+  // variable or the socket.
   static Result<ServiceManager> take_environment();
 
   // Returns the sockets, with descriptors that the caller owns. The sockets themselves stay open
   // until stopping(), so a replica that starts again in this process gets them again.
   std::vector<InheritedSocket> take_sockets() const;
 
-  // Reports that the service takes calls. `status` is a line for a person. Blocks for at most a
-  // second if the manager is slow. An error needs only a line in the log.
+  // Reports that the service takes calls. `status` is a line for a person. An error needs only a
+  // line in the log.
   Status ready(std::string_view status) const;
   // The manager kills the service unless alive() is called at least this often. 0: it does not
   // watch.
@@ -51,11 +48,6 @@ class ServiceManager {
   Status stopping(std::string_view status);
 
  private:
-  Status take_watchdog();
-  // `message` has a line for each variable.
-  Status notify(const std::string& message) const;
-
-  std::string notify_socket_;  // empty: no notifications
   Duration watchdog_time_;
   std::vector<InheritedSocket> sockets_;
 };

@@ -7,7 +7,7 @@
 namespace rkv::paxos {
 namespace {
 
-constexpr Duration kRefusalPatience = seconds(1);   // enough to ask every replica that answers
+constexpr Duration kRefusalPatience = seconds(1);  // enough to ask every replica that answers
 
 }  // namespace
 

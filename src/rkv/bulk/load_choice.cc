@@ -44,17 +44,6 @@ const Ending* ending_of(std::string_view path) {
   return name.starts_with(".env.") ? kEndings.data() : nullptr;  // such as .env.local
 }
 
-// Whether the text begins as ASCII does in UTF-16, in either byte order.
-bool is_unmarked_utf16(std::string_view text) {
-  constexpr std::size_t kLookedAt = 8;
-  if (text.size() < kLookedAt) return false;
-  const std::size_t zeros_at = text.front() == '\0' ? 0 : 1;
-  for (std::size_t i = 0; i < kLookedAt; ++i) {
-    if (i % 2 == zeros_at ? text[i] != '\0' : text[i] < '\t') return false;
-  }
-  return true;
-}
-
 // Refuses files whose bytes might pass as lines.
 Status check_other_formats(std::string_view text) {
   using std::string_view_literals::operator""sv;
@@ -83,8 +72,7 @@ Status check_other_formats(std::string_view text) {
       return Status::invalid(fmt::format("this is {}", mark.what));
     }
   }
-  if (!is_unmarked_utf16(text)) return Status();
-  return Status::invalid("this is UTF-16 without a byte order mark: save it as UTF-8");
+  return Status();
 }
 
 bool has_key_and_tab(std::string_view line) {

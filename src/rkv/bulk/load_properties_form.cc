@@ -13,13 +13,13 @@ namespace {
 // Takes all \uXXXX from the front of the text, because a character may need two. Returns UTF-8.
 std::optional<std::string> take_unicode_escapes(std::string_view* text) {
   constexpr std::size_t kEscapeSize = 6;
-  std::string units = "\xfe\xff";  // the byte order mark
+  std::string units;
   for (; text->starts_with("\\u"); text->remove_prefix(kEscapeSize)) {
     const std::optional<std::string> unit = from_hex(text->substr(2, 4));
     if (!unit || text->size() < kEscapeSize) return std::nullopt;
     units += *unit;
   }
-  Result<std::string> characters = to_utf8(std::move(units));
+  Result<std::string> characters = take_characters("UTF-16BE", units, true);
   if (!characters.ok()) return std::nullopt;
   return std::move(characters).value();
 }

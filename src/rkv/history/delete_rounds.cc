@@ -40,7 +40,7 @@ void DeleteRound::add(const kv::Event& change, bool is_wanted) {
 // new ones before them. Thousands of those show a second delete after an undo. A delete of a single
 // key in between is more likely that of another client.
 void join_round(DeleteRound round, std::deque<DeleteRound>& later,
-                FunctionRef<bool(Position revision)> is_near) {
+                absl::FunctionRef<bool(Position revision)> is_near) {
   if (round.all.keys != kDelRangeMax) return later.push_back(std::move(round));
   const std::string folder = round.all.folder();
   const auto rank_of = [&round](const DeleteRound& it) {

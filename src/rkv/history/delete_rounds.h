@@ -1,11 +1,12 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <string>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "model/kv/event.h"
 #include "rkv/history/review.h"
@@ -42,6 +43,6 @@ struct DeleteRound {
 // those, the round takes its place. `is_near`: whether a revision has followed soon enough for
 // that.
 void join_round(DeleteRound round, std::deque<DeleteRound>& later,
-                FunctionRef<bool(Position revision)> is_near);
+                absl::FunctionRef<bool(Position revision)> is_near);
 
 }  // namespace rkv::cli

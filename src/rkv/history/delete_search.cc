@@ -28,7 +28,8 @@ bool DeleteSearch::are_near(Position earlier, Position later) {
   return history_.times().time_of(later).low <= history_.times().time_of(earlier).high + kRoundGapS;
 }
 
-Status DeleteSearch::visit(Revisions revisions, FunctionRef<bool(const Deletion& deletion)> take) {
+Status DeleteSearch::visit(Revisions revisions,
+                           absl::FunctionRef<bool(const Deletion& deletion)> take) {
   bool goes_on = true;
   for (const client::Range& scope : scopes_) {
     Status status =
@@ -40,7 +41,7 @@ Status DeleteSearch::visit(Revisions revisions, FunctionRef<bool(const Deletion&
 
 // A delete stays open while an earlier round of it may still come.
 Status DeleteSearch::visit_scope(const client::Range& scope, Revisions revisions,
-                                 FunctionRef<bool(const Deletion& deletion)> take) {
+                                 absl::FunctionRef<bool(const Deletion& deletion)> take) {
   std::deque<DeleteRound> open;
   bool goes_on = true;
   const auto close = [&](std::ptrdiff_t count) {

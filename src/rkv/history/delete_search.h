@@ -1,10 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <optional>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "rkv/history/cluster_history.h"
 #include "rkv/history/delete_rounds.h"
@@ -23,14 +24,14 @@ class DeleteSearch {
 
   // Visits the deletes, the newest first, until `take` returns false. Ranges that the caller reads
   // by different access rules come one after the other.
-  Status visit(Revisions revisions, FunctionRef<bool(const Deletion& deletion)> take);
+  Status visit(Revisions revisions, absl::FunctionRef<bool(const Deletion& deletion)> take);
   // The delete that has rounds both up to this revision and behind it. Nothing also after a
   // failure.
   std::optional<Deletion> find_across(Position revision);
 
  private:
   Status visit_scope(const client::Range& scope, Revisions revisions,
-                     FunctionRef<bool(const Deletion& deletion)> take);
+                     absl::FunctionRef<bool(const Deletion& deletion)> take);
   bool are_near(Position earlier, Position later);
 
   ClusterHistory& history_;

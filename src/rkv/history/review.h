@@ -1,8 +1,9 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <optional>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "client/core/client.h"
@@ -24,7 +25,7 @@ struct ReviewFilter {
   Position values_below = 0;    // see kv::Review
   bool is_of_replaced = false;  // the same
 };
-using ChangeVisitor = FunctionRef<Status(client::Event& change)>;
+using ChangeVisitor = absl::FunctionRef<Status(client::Event& change)>;
 
 // Visits the changes that these revisions have made to a range, in their order, with one page in
 // memory. Each has its previous entry, and no values but those that `filter` asks for. It ends

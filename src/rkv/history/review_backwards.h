@@ -1,10 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <deque>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "rkv/history/cluster_history.h"
 
@@ -19,10 +20,11 @@ constexpr Position kWindowGrowthMax = 8;  // a window with few summaries widens 
 // A Summary has the field `revision`, and `add` gives it each of its changes. `take` gets those of
 // a window, and the first revision that is covered so far. It returns whether to go on.
 template <typename Summary>
-Status review_backwards(ClusterHistory& history, const client::Range& range, Revisions revisions,
-                        const ReviewFilter& filter,
-                        FunctionRef<void(Summary& summary, client::Event& change)> add,
-                        FunctionRef<bool(std::deque<Summary>& summaries, Position reached)> take) {
+Status review_backwards(
+    ClusterHistory& history, const client::Range& range, Revisions revisions,
+    const ReviewFilter& filter,
+    absl::FunctionRef<void(Summary& summary, client::Event& change)> add,
+    absl::FunctionRef<bool(std::deque<Summary>& summaries, Position reached)> take) {
   const std::uint64_t gaps = history.gaps();
   for (Position width = kWindowSummariesMax / 4;
        revisions.first <= revisions.last && history.gaps() == gaps;) {

@@ -35,7 +35,8 @@ void UndoKey::see_entry(const std::optional<kv::Entry>& entry) {
   has_value = entry && entry->value == value;
 }
 
-UndoKey::Verdict UndoKey::verdict(bool with_leases, FunctionRef<bool(kv::LeaseId)> may_use) const {
+UndoKey::Verdict UndoKey::verdict(bool with_leases,
+                                  absl::FunctionRef<bool(kv::LeaseId)> may_use) const {
   using enum Verdict;
   if (wanted.exists() ? has_value && present.lease == wanted.lease : !present.exists())
     return kDone;

@@ -1,12 +1,13 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/xdr.h"
 #include "model/kv/event.h"
 #include "model/kv/transaction.h"
@@ -59,7 +60,7 @@ struct UndoKey {
   void see_entry(const std::optional<kv::Entry>& entry);
 
   // `may_use`: whether a lease lives, and is open to the caller.
-  Verdict verdict(bool with_leases, FunctionRef<bool(kv::LeaseId)> may_use) const;
+  Verdict verdict(bool with_leases, absl::FunctionRef<bool(kv::LeaseId)> may_use) const;
   // For kPut and kRemove: adds the write, and the condition that the key is still as it was seen.
   void add_to(kv::Transaction& transaction) const;
 

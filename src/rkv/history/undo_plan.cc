@@ -74,7 +74,7 @@ Result<UndoPlan::Summary> UndoPlan::open(const std::string& path) {
   return summary;
 }
 
-Status UndoPlan::visit(FunctionRef<Status(UndoKey key)> take) const {
+Status UndoPlan::visit(absl::FunctionRef<Status(UndoKey key)> take) const {
   Status status;
   for (std::uint64_t offset = 0, number = 0; status.ok() && offset < keys_end_; ++number) {
     const Result<std::string> record = spool_.read(offset);

@@ -1,10 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "model/cluster/lineage.h"
@@ -38,7 +39,7 @@ class UndoPlan {
   const std::string& path() const { return spool_.path(); }
 
   // Hands over the keys in their order, with their numbers. It ends with the first failure.
-  Status visit(FunctionRef<Status(UndoKey key)> take) const;
+  Status visit(absl::FunctionRef<Status(UndoKey key)> take) const;
   // The keys below this number need no further write. The note is not synced, and may fail: a later
   // run judges each key anyway.
   void note_finished(std::uint64_t count);

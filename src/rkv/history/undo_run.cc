@@ -14,7 +14,7 @@ UndoKey::Verdict write_of(const UndoKey& key) {
 }
 
 // `source` gets a function that takes each key. The last batch may be empty.
-Status in_batches(const auto& source, FunctionRef<Status(UndoBatch batch)> take) {
+Status in_batches(const auto& source, absl::FunctionRef<Status(UndoBatch batch)> take) {
   UndoBatch batch;
   const Status found = source([&](UndoKey key) {
     Status status = batch.has_room_for(key) ? Status() : take(std::exchange(batch, {}));

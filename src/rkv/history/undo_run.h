@@ -21,7 +21,7 @@ namespace rkv::cli {
 class UndoRun {
  public:
   // Gets each key of a step once.
-  using Listener = FunctionRef<void(const UndoKey& key, UndoKey::Verdict verdict)>;
+  using Listener = absl::FunctionRef<void(const UndoKey& key, UndoKey::Verdict verdict)>;
   struct Settings {
     bool with_leases = false;
     bool is_dry = false;  // write() will not be called

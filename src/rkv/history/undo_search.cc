@@ -13,7 +13,7 @@ class UndoWindow {
  public:
   UndoWindow(client::Range range, const UndoSpan& span) : range_(std::move(range)), span_(span) {}
 
-  Status read(client::Client& client, FunctionRef<Status(UndoKey key)> take);
+  Status read(client::Client& client, absl::FunctionRef<Status(UndoKey key)> take);
   // The part of the range that it has covered.
   const client::Range& range() const { return range_; }
 
@@ -24,7 +24,7 @@ class UndoWindow {
   }
   Status add(const client::Event& change);
   Status add_later(const client::Event& change);
-  Status hand_over(client::Event& change, FunctionRef<Status(UndoKey key)> take);
+  Status hand_over(client::Event& change, absl::FunctionRef<Status(UndoKey key)> take);
 
   client::Range range_;
   const UndoSpan span_;
@@ -33,7 +33,7 @@ class UndoWindow {
 };
 
 // The values come last, in the order of the history, so that none of them stays in memory.
-Status UndoWindow::read(client::Client& client, FunctionRef<Status(UndoKey key)> take) {
+Status UndoWindow::read(client::Client& client, absl::FunctionRef<Status(UndoKey key)> take) {
   const Revisions revisions = span_.revisions;
   Status status = review_changes(client, range_, revisions, [&](auto& it) { return add(it); });
   if (!status.ok() || keys_.empty()) return status;
@@ -66,7 +66,7 @@ Status UndoWindow::add_later(const client::Event& change) {
   return {};
 }
 
-Status UndoWindow::hand_over(client::Event& change, FunctionRef<Status(UndoKey key)> take) {
+Status UndoWindow::hand_over(client::Event& change, absl::FunctionRef<Status(UndoKey key)> take) {
   const auto found = keys_.find(change.key);
   const Position replaced = change.previous ? change.previous->modified : 0;
   if (found == keys_.end() || found->second.wanted.modified != replaced) return {};
@@ -78,7 +78,7 @@ Status UndoWindow::hand_over(client::Event& change, FunctionRef<Status(UndoKey k
 }  // namespace
 
 Status find_undo_keys(client::Client& client, client::Range range, const UndoSpan& span,
-                      FunctionRef<Status(UndoKey key)> take) {
+                      absl::FunctionRef<Status(UndoKey key)> take) {
   while (true) {
     UndoWindow window(range, span);
     Status status = window.read(client, take);

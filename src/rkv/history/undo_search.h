@@ -1,8 +1,9 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "client/core/client.h"
 #include "rkv/history/review.h"
@@ -24,6 +25,6 @@ struct UndoSpan {
 // Hands over each key of a range that the revisions have changed, once. It has its wanted value,
 // and has seen all changes up to the present. Fails as review_changes(), or as `take`.
 Status find_undo_keys(client::Client& client, client::Range range, const UndoSpan& span,
-                      FunctionRef<Status(UndoKey key)> take);
+                      absl::FunctionRef<Status(UndoKey key)> take);
 
 }  // namespace rkv::cli

@@ -106,7 +106,7 @@ void write_undiverted(std::string_view bytes) {
 
 void divert_output(Diversion* diversion) { present_diversion = diversion; }
 
-std::string capture_output(FunctionRef<void()> task) {
+std::string capture_output(absl::FunctionRef<void()> task) {
   captured_output.emplace();
   task();
   return std::exchange(captured_output, std::nullopt).value_or("");

@@ -1,11 +1,12 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "rkv/io/exit_status.h"
 #include "rkv/syntax/command_options.h"
@@ -38,7 +39,7 @@ class Diversion {
 void divert_output(Diversion* diversion);
 
 // Runs `task`, and returns its text for standard output in place of writing it.
-std::string capture_output(FunctionRef<void()> task);
+std::string capture_output(absl::FunctionRef<void()> task);
 
 // Writes "rkv: " and the line to standard error. Bytes that are not text become \xNN.
 void write_error(std::string_view line);

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <optional>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/parse_number.h"
+#include "base/plain_text.h"
 #include "rkv/syntax/command_options.h"
 #include "rkv/syntax/command_table.h"
 #include "rkv/syntax/option_table.h"
@@ -32,10 +32,7 @@ constexpr std::string_view kWordsOfATransaction =
 
 // A keyword in lower case; empty for a quoted word.
 std::string keyword_of(const Word& word) {
-  if (word.literal) return {};
-  std::string keyword = word.text;
-  for (char& c : keyword) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return keyword;
+  return word.literal ? std::string() : in_lower_case(word.text);
 }
 
 Status usage(std::string_view form) {

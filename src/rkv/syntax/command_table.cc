@@ -5,6 +5,8 @@
 #include <numeric>
 #include <vector>
 
+#include "base/plain_text.h"
+
 namespace rkv::cli {
 namespace {
 
@@ -340,14 +342,6 @@ rkv completion fish >~/.config/fish/completions/rkv.fish
     CommandSpec{Place::kShell, "exit", "quit", "", 0, 0, false, "leave the shell", "", ""},
 };
 
-char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-std::string to_lower(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) c = to_lower(c);
-  return result;
-}
-
 bool is_in(const CommandSpec& command, bool in_shell) {
   return command.place == Place::kEverywhere || (command.place == Place::kShell) == in_shell;
 }
@@ -377,7 +371,7 @@ std::size_t distance(std::string_view a, std::string_view b) {
 std::span<const CommandSpec> command_table() { return kCommands; }
 
 const CommandSpec* find_command(std::string_view given, bool in_shell) {
-  const std::string name = to_lower(given);
+  const std::string name = in_lower_case(given);
   for (const CommandSpec& command : kCommands) {
     bool is_meant = command.name == name;
     for_each_word(command.aliases, [&](std::string_view alias) { is_meant |= alias == name; });
@@ -388,11 +382,11 @@ const CommandSpec* find_command(std::string_view given, bool in_shell) {
 
 std::string to_command_name(std::string_view given, bool in_shell) {
   const CommandSpec* const command = find_command(given, in_shell);
-  return command == nullptr ? to_lower(given) : std::string(command->name);
+  return command == nullptr ? in_lower_case(given) : std::string(command->name);
 }
 
 const CommandSpec* nearest_command(std::string_view typed, bool in_shell) {
-  const std::string name = to_lower(typed);
+  const std::string name = in_lower_case(typed);
   // By its letters, "undelete" is nearest to the opposite.
   for (const char* const word : {"undel", "unrm", "unremove", "revert", "rollback"}) {
     if (name.starts_with(word)) return find_command("undo", false);

@@ -1,9 +1,9 @@
 #include "rkv/syntax/completion.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
+#include "base/plain_text.h"
 #include "rkv/syntax/command_table.h"
 #include "rkv/syntax/option_table.h"
 #include "rkv/syntax/words.h"
@@ -11,8 +11,6 @@
 namespace rkv::cli {
 namespace {
 
-char lower(char c) { return static_cast<char>(std::tolower(static_cast<unsigned char>(c))); }
-char upper(char c) { return static_cast<char>(std::toupper(static_cast<unsigned char>(c))); }
 bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
 bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
 
@@ -134,7 +132,7 @@ Choices choices_for(const std::vector<std::string>& before, const std::string& t
                     bool in_shell) {
   Choices choices = all_choices(before, typed, in_shell);
   std::string begun = typed;
-  for (char& c : begun) c = lower(c);
+  begun = in_lower_case(begun);
   std::erase_if(choices.words,
                 [&](const Choices::Word& word) { return !word.text.starts_with(begun); });
   std::sort(choices.words.begin(), choices.words.end(),
@@ -163,7 +161,7 @@ Completion complete(std::string_view line) {
   }
   completion.inserted = found[0].substr(part.size(), common - part.size());
   if (!part.empty() && is_upper(part.back())) {
-    for (char& c : completion.inserted) c = upper(c);
+    completion.inserted = in_upper_case(completion.inserted);
   }
   if (found.size() == 1) {
     completion.inserted += ' ';

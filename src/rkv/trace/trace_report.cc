@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 
+#include "base/plain_text.h"
 #include "rkv/io/output.h"
 
 namespace rkv::cli {
@@ -56,10 +56,8 @@ std::string plain_lines(const std::vector<OrderedStep>& lines) {
 
 // rpcgen names the function of a procedure after it, in lower case.
 std::string served_by(std::string_view procedure) {
-  std::string function(procedure);
-  for (char& c : function) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return fmt::format("{0} of kv.x, which {1}_1_svc serves ({1}_2_svc in version 2)", procedure,
-                     function);
+                     in_lower_case(procedure));
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ constexpr Duration kWishInterval = seconds(1);
 }  // namespace
 
 Result<ResultShares::Ticket> ResultShares::begin(const Write& write,
-                                                 FunctionRef<std::string()> caller,
+                                                 absl::FunctionRef<std::string()> caller,
                                                  const kv::SessionTable& table, TimePoint now) {
   is_scarce_ = false;
   const std::uint64_t id = write.operation.client;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -7,7 +9,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
@@ -42,7 +43,7 @@ class ResultShares {
   // kBusy, with a reason, if the write would take more than its caller's share. A retry whose
   // result is in the table always passes. `caller` is asked only for a new client, so the first
   // caller of a client pays for all its writes.
-  Result<Ticket> begin(const Write& write, FunctionRef<std::string()> caller,
+  Result<Ticket> begin(const Write& write, absl::FunctionRef<std::string()> caller,
                        const kv::SessionTable& table, TimePoint now);
   // Must be called once for each ticket.
   void end(Ticket ticket, const replica::WriteResult& result);

@@ -1,11 +1,12 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/key_hash.h"
 #include "base/time.h"
 #include "model/kv/command.h"
@@ -17,7 +18,7 @@ namespace rkv::api {
 // proposed lately count too. For one thread.
 class ResultSizes {
  public:
-  using StoredSize = FunctionRef<std::size_t(std::string_view key)>;
+  using StoredSize = absl::FunctionRef<std::size_t(std::string_view key)>;
 
   // `seed` must be secret: see KeyHash.
   explicit ResultSizes(std::uint64_t seed) : hash_{seed} {}

@@ -47,7 +47,7 @@ bool has_options(const kv::ReadOptions& options, const Cluster& cluster) {
 }  // namespace
 
 Status Rules::check_bounds(const Caller& caller,
-                           FunctionRef<Status(const Bounds&)> validate) const {
+                           absl::FunctionRef<Status(const Bounds&)> validate) const {
   Status status = validate(bounds_of(are_large(caller)));
   if (status.ok() || are_large(caller) || !validate(kLargeBounds).ok()) return status;
   return status.with_reason(

@@ -1,8 +1,9 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <string_view>
 
-#include "base/function_ref.h"
 #include "base/limits.h"
 #include "base/status.h"
 #include "model/cluster/cluster.h"
@@ -42,7 +43,8 @@ class Rules {
 
  private:
   // Runs `validate` with the bounds of the caller. A refusal says where the limits are higher.
-  Status check_bounds(const Caller& caller, FunctionRef<Status(const Bounds&)> validate) const;
+  Status check_bounds(const Caller& caller,
+                      absl::FunctionRef<Status(const Bounds&)> validate) const;
   Status check_key(const Caller& caller, std::string_view key) const;
   Status check_options(const kv::ReadOptions& options) const;
   Status check_offered(const kv::Transaction& transaction) const;

@@ -1,10 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <functional>
 #include <memory>
 #include <utility>
 
-#include "base/function_ref.h"
 #include "base/replicas_config.h"
 #include "base/status.h"
 #include "model/cluster/cluster.h"
@@ -73,7 +74,7 @@ class Editor {
   bool needs_probe(const Edit& edit) const;
   void make(const Edit& edit, Done done);
   // Changes `list`, and sets `id`. False: the list is as wanted already.
-  using MakeChange = FunctionRef<Result<bool>(MemberList& list, ReplicaId& id)>;
+  using MakeChange = absl::FunctionRef<Result<bool>(MemberList& list, ReplicaId& id)>;
   Result<bool> apply(const Edit& edit, MemberList& list, ReplicaId& id) const;
   Status check(const MemberList& next) const;
   void propose(MakeChange make_change, Changes::Proposal proposal, Done done);

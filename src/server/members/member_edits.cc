@@ -1,12 +1,12 @@
 #include "server/members/member_edits.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <string>
 #include <utility>
 
 #include "base/limits.h"
+#include "base/plain_text.h"
 #include "model/cluster/cluster.h"
 #include "os/net/address.h"
 
@@ -20,8 +20,8 @@ std::string advice_to_replace(ReplicaId lost) {
 
 // Whether two replicas could not both listen at these addresses.
 bool share_a_port(const ReplicaAddress& a, const ReplicaAddress& b) {
-  const auto plain = [](std::string host) {
-    for (char& c : host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const auto plain = [](std::string_view given) {
+    const std::string host = in_lower_case(given);
     return host == "localhost" ? "127.0.0.1" : host;
   };
   const auto has = [&b](std::uint16_t port) {

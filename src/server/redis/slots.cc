@@ -1,6 +1,7 @@
 #include "server/redis/slots.h"
 
 #include <array>
+#include <boost/crc.hpp>
 #include <cstddef>
 
 #include "base/check.h"
@@ -10,17 +11,7 @@ namespace {
 
 // CRC-16/XMODEM, as the specification of Redis Cluster has it.
 std::uint32_t crc16(std::string_view bytes) {
-  constexpr std::uint32_t kPolynomial = 0x1021;
-  constexpr std::uint32_t kHighBit = 0x8000;
-  std::uint32_t crc = 0;
-  for (const char byte : bytes) {
-    crc ^= std::uint32_t{static_cast<unsigned char>(byte)} << 8;
-    for (int bit = 0; bit < 8; ++bit) {
-      crc = (crc & kHighBit) != 0 ? crc << 1 ^ kPolynomial : crc << 1;
-    }
-    crc &= 0xffff;
-  }
-  return crc;
+  return boost::crc<16, 0x1021, 0, 0, false, false>(bytes.data(), bytes.size());
 }
 
 using Tags = std::array<std::string, kSlots>;

@@ -168,7 +168,7 @@ std::string StatusService::encoded_status() const {
 
 void StatusService::make_status(net::Transport transport, bool shows_keys,
                                 const kv::StateHash* hash,
-                                FunctionRef<void(const kv_status_result& result)> use) const {
+                                absl::FunctionRef<void(const kv_status_result& result)> use) const {
   std::vector<kv_counter> wire_counters = counters(transport);
   std::vector<env::PeerState> states = peer_states();
   std::vector<kv_peer> wire_peers;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
 #include <kv.h>
 
 #include <functional>
@@ -8,7 +9,6 @@
 #include <vector>
 
 #include "base/env/log_device.h"
-#include "base/function_ref.h"
 #include "base/metrics.h"
 #include "base/time.h"
 #include "model/cluster/lineage.h"
@@ -52,7 +52,7 @@ class StatusService {
   kv_twopc_status twopc_status(const twopc::View& view, bool shows_keys,
                                std::vector<kv_txn_in_doubt>* parts) const;
   void make_status(net::Transport transport, bool shows_keys, const kv::StateHash* hash,
-                   FunctionRef<void(const kv_status_result& result)> use) const;
+                   absl::FunctionRef<void(const kv_status_result& result)> use) const;
   void send_status(rpc::Reply<kv_status_result> reply, const kv::StateHash* hash) const;
 
   const api::Requests& requests_;

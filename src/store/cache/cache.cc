@@ -167,7 +167,7 @@ void Cache::give_turn() {
 // ---- Changes ----
 
 void Cache::change(const Change& change, Position position,
-                   FunctionRef<void(const EntryInRange* before)> note) {
+                   absl::FunctionRef<void(const EntryInRange* before)> note) {
   const bool existed = table_.change(change, note);
   if (!read_ || (existed && change.entry)) return;
   if (const auto hold = holds_.find(change.key); hold != holds_.end()) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -13,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "model/kv/changes.h"
 #include "model/kv/scan.h"
@@ -72,7 +73,7 @@ class Cache {
 
   // Makes a change. `note` sees the entry before it; null if the cache has none.
   void change(const Change& change, Position position,
-              FunctionRef<void(const EntryInRange* before)> note);
+              absl::FunctionRef<void(const EntryInRange* before)> note);
   void saved(Position position);
   // Does a bounded amount of work to stay within these bytes.
   void evict(std::size_t bytes_max);

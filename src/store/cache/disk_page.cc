@@ -118,7 +118,7 @@ std::optional<ScanPage> counted_page(const PageRequest& request, const CountPlan
 }  // namespace
 
 ScanPage count_by_plan(const Scan& scan, const CountPlan& plan, const Tally& growth,
-                       FunctionRef<std::optional<ScanPage>(const Scan& edge)> read_present) {
+                       absl::FunctionRef<std::optional<ScanPage>(const Scan& edge)> read_present) {
   ScanPage page;
   Tally tally = plan.inner - growth;
   for (const Range& edge : plan.edges) {

@@ -1,10 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "model/kv/scan.h"
 #include "store/cache/key_counts.h"
@@ -36,7 +37,7 @@ struct PageRequest {
 // The page of a scan with Scan::counts_all, without its position. `growth`: of the plan's range,
 // since that position.
 ScanPage count_by_plan(const Scan& scan, const CountPlan& plan, const Tally& growth,
-                       FunctionRef<std::optional<ScanPage>(const Scan& edge)> read_present);
+                       absl::FunctionRef<std::optional<ScanPage>(const Scan& edge)> read_present);
 
 // Reads the page from a state on disk, at the position `base`. Nothing if that state is newer than
 // the request; then a new request must be made. For any thread.

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -10,7 +12,6 @@
 #include <vector>
 
 #include "base/caller_probe.h"
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "model/cluster/member_list.h"
@@ -107,7 +108,7 @@ class Store {
 
   // Visits the replies that are kept at applied(), in the order of their ids. Only for the start:
   // it reads all replies, and later the SessionTable answers for them.
-  using ReplyVisitor = FunctionRef<void(const ReplyId& id, const Reply& reply)>;
+  using ReplyVisitor = absl::FunctionRef<void(const ReplyId& id, const Reply& reply)>;
   virtual void visit_replies(ReplyVisitor visitor) const = 0;
   // The session table's epoch at applied(); 0 at first.
   virtual std::uint64_t epoch() const = 0;

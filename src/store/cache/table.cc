@@ -20,7 +20,7 @@ std::optional<EntryInRange> Table::find(std::string_view key) const {
   return (*found)->view();
 }
 
-bool Table::change(const Change& change, FunctionRef<void(const EntryInRange* before)> note) {
+bool Table::change(const Change& change, absl::FunctionRef<void(const EntryInRange* before)> note) {
   const std::string_view key = change.key;
   const std::size_t hash = hash_(key);
   Shard& shard = shards_[shard_of(hash)];
@@ -80,7 +80,7 @@ void Table::uncount(const EntryInRange& entry) {
 }
 
 void Table::sweep(std::size_t rows, std::size_t bytes_max,
-                  FunctionRef<Verdict(const EntryInRange& entry)> judge) {
+                  absl::FunctionRef<Verdict(const EntryInRange& entry)> judge) {
   auto at = rows_.lower_bound(std::string_view(hand_));
   for (; rows > 0 && memory() > bytes_max && !rows_.empty(); --rows) {
     if (at == rows_.end()) at = rows_.begin();
@@ -105,7 +105,8 @@ void Table::sweep(std::size_t rows, std::size_t bytes_max,
   hand_ = at == rows_.end() ? std::string_view() : at->row->key();
 }
 
-void Table::visit_keys(const Range& range, FunctionRef<void(std::string_view key)> visit) const {
+void Table::visit_keys(const Range& range,
+                       absl::FunctionRef<void(std::string_view key)> visit) const {
   for (auto each = rows_.lower_bound(std::string_view(range.first));
        each != rows_.end() && range.contains(each->row->key()); ++each) {
     visit(each->row->key());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <absl/container/btree_set.h>
+#include <absl/functional/function_ref.h>
 #include <tsl/robin_set.h>
 
 #include <cstddef>
@@ -11,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/key_hash.h"
 #include "model/kv/changes.h"
 #include "model/kv/scan.h"
@@ -34,7 +34,7 @@ class Table {
   // The entry of a key, valid until the next change. Marks its row as used.
   std::optional<EntryInRange> find(std::string_view key) const;
   // Makes a change, and returns whether the key had a row. `note` sees its entry before; else null.
-  bool change(const Change& change, FunctionRef<void(const EntryInRange* before)> note);
+  bool change(const Change& change, absl::FunctionRef<void(const EntryInRange* before)> note);
   // Adds or replaces an entry, which may be a head.
   void put(const EntryInRange& entry);
   // Adds an entry whose key must come after all others.
@@ -49,9 +49,9 @@ class Table {
   // is marked as used only loses the mark. `judge` decides about the others.
   enum class Verdict { kKeep, kDropValue, kDropRow };
   void sweep(std::size_t rows, std::size_t bytes_max,
-             FunctionRef<Verdict(const EntryInRange& entry)> judge);
+             absl::FunctionRef<Verdict(const EntryInRange& entry)> judge);
 
-  void visit_keys(const Range& range, FunctionRef<void(std::string_view key)> visit) const;
+  void visit_keys(const Range& range, absl::FunctionRef<void(std::string_view key)> visit) const;
   // Overlay::page() with these rows as the base. Marks none as used.
   std::optional<ScanPage> page(const Overlay& overlay) const;
 

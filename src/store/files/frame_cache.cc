@@ -3,7 +3,7 @@
 namespace rkv::storage {
 
 Result<FrameCache::Pointer> FrameCache::get(const FramePlace& place,
-                                            FunctionRef<Result<Frame>()> read) {
+                                            absl::FunctionRef<Result<Frame>()> read) {
   constexpr std::size_t kBytesOfNodes = 192;
   std::unique_lock lock(mutex_);
   if (const auto found = by_place_.find(place); found != by_place_.end()) {

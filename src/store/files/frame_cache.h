@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <list>
 #include <map>
@@ -7,7 +9,6 @@
 #include <mutex>
 #include <utility>
 
-#include "base/function_ref.h"
 #include "base/status.h"
 #include "store/files/frames.h"
 
@@ -21,7 +22,7 @@ class FrameCache {
   explicit FrameCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Calls `read` if it lacks the frame. Other threads do not wait for that.
-  Result<Pointer> get(const FramePlace& place, FunctionRef<Result<Frame>()> read);
+  Result<Pointer> get(const FramePlace& place, absl::FunctionRef<Result<Frame>()> read);
   void clear();
 
  private:

@@ -305,7 +305,7 @@ bool HistoryFiles::is_read(const NumberedFile& file, const Status& status) {
 
 // Ends when `visit` returns false. Returns false if the history lacks some of the positions.
 bool HistoryFiles::visit_blocks(Position first, Position last,
-                                FunctionRef<bool(HistoryReader& block)> visit) {
+                                absl::FunctionRef<bool(HistoryReader& block)> visit) {
   if (last > end()) return false;
   while (first <= last) {
     const std::optional<NumberedFile> file = file_with(first, false);

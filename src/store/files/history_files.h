@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -12,7 +14,6 @@
 #include <string>
 
 #include "base/env/folder.h"
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "model/kv/revision_times.h"
@@ -102,7 +103,8 @@ class HistoryFiles final : public kv::SavedHistory {
   bool drop_if_removed(const NumberedFile& file);
   void lose(Position first, const Status& why);
   std::optional<NumberedFile> file_with(Position position, bool is_after) const;
-  bool visit_blocks(Position first, Position last, FunctionRef<bool(HistoryReader& block)> visit);
+  bool visit_blocks(Position first, Position last,
+                    absl::FunctionRef<bool(HistoryReader& block)> visit);
   bool is_read(const NumberedFile& file, const Status& status);
 
   env::Folder& folder_;

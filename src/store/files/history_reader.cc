@@ -46,7 +46,8 @@ bool HistoryReader::is_sound(bool condition) {
 
 // ---- Bytes. A null pointer is a failure. ----
 
-FrameCache::Pointer HistoryReader::cached(std::uint64_t offset, FunctionRef<Result<Frame>()> read) {
+FrameCache::Pointer HistoryReader::cached(std::uint64_t offset,
+                                          absl::FunctionRef<Result<Frame>()> read) {
   if (!status_.ok()) return nullptr;
   Result<FrameCache::Pointer> frame = cache_.get({file_.first, offset}, read);
   if (frame.ok()) return std::move(frame).value();

@@ -38,7 +38,7 @@ class HistoryReader {
 
  private:
   bool is_sound(bool condition);
-  FrameCache::Pointer cached(std::uint64_t offset, FunctionRef<Result<Frame>()> read);
+  FrameCache::Pointer cached(std::uint64_t offset, absl::FunctionRef<Result<Frame>()> read);
   Result<Frame> read_plain(std::uint64_t offset, std::size_t size) const;
   FrameCache::Pointer head_at(std::uint64_t offset);
   FrameCache::Pointer frame_at(std::uint64_t offset);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -9,7 +11,6 @@
 #include <vector>
 
 #include "base/env/folder.h"
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "model/kv/revision_times.h"
@@ -26,7 +27,7 @@ struct HistorySave {
   const kv::RecordSlices& records;
   const kv::TimeSpans& times;
   // Reads a key of the state before the save, for a replaced value that a record lacks.
-  FunctionRef<Result<std::optional<kv::Entry>>(std::string_view key)> read_entry;
+  absl::FunctionRef<Result<std::optional<kv::Entry>>(std::string_view key)> read_entry;
 };
 
 // Writes one new file of the history. It has one block in memory at a time. For one thread.
@@ -38,7 +39,7 @@ class HistoryWriter {
 
   // The save is durable on return. `make_room` runs before each write with the size that the file
   // will have, and may refuse. After a failure the object must not be used again.
-  using MakeRoom = FunctionRef<Status(std::uint64_t size)>;
+  using MakeRoom = absl::FunctionRef<Status(std::uint64_t size)>;
   Status append(const HistorySave& save, MakeRoom make_room);
   // The same for the saves of another file, from first() on. It leaves out the values that this
   // position has replaced.

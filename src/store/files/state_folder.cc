@@ -14,6 +14,8 @@
 #include <system_error>
 #include <vector>
 
+#include "base/bytes.h"
+
 namespace rkv::storage {
 namespace {
 
@@ -173,13 +175,7 @@ Result<env::StateFileHash> hash_file(const std::string& path) {
 }
 
 std::string name_of(const env::StateFileHash& hash) {
-  constexpr const char* kDigits = "0123456789abcdef";
-  std::string name;
-  for (const std::uint8_t byte : hash) {
-    name += kDigits[byte >> 4];
-    name += kDigits[byte & 15];
-  }
-  return name;
+  return to_hex({reinterpret_cast<const char*>(hash.data()), hash.size()});
 }
 
 Result<std::string> read_part(const std::string& path, std::uint64_t offset, std::size_t size) {

@@ -137,7 +137,7 @@ RecordSlices Journal::slices_above(Position position) const {
 }
 
 void Journal::visit_above(Position position,
-                          FunctionRef<bool(std::string_view records)> visit) const {
+                          absl::FunctionRef<bool(std::string_view records)> visit) const {
   visit_chunks_above(position, [visit](const Chunk& chunk, std::size_t first) {
     return visit(std::string_view(chunk.bytes.get(), chunk.used).substr(chunk.starts[first]));
   });

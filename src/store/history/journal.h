@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -8,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "model/kv/changes.h"
 #include "model/kv/range.h"
@@ -72,7 +73,8 @@ class Journal {
   // The records above a position, which must be at least dropped(). The second function ends when
   // `visit` returns false.
   RecordSlices slices_above(Position position) const;
-  void visit_above(Position position, FunctionRef<bool(std::string_view records)> visit) const;
+  void visit_above(Position position,
+                   absl::FunctionRef<bool(std::string_view records)> visit) const;
   std::size_t count_above(Position position) const;
   // What these records add to a range.
   Tally growth_above(Position position, const Range& range) const;
@@ -90,7 +92,7 @@ class Journal {
       return {bytes, {bytes.get() + start, used - start}, last};
     }
   };
-  using ChunkVisitor = FunctionRef<bool(const Chunk& chunk, std::size_t first_record)>;
+  using ChunkVisitor = absl::FunctionRef<bool(const Chunk& chunk, std::size_t first_record)>;
 
   char* allocate(std::size_t size);
   void trim();

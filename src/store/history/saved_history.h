@@ -1,10 +1,11 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "model/kv/range.h"
 #include "store/history/records.h"
@@ -22,7 +23,7 @@ class SavedHistory {
 
   // Visits the records of the positions from `first` to `last` in their order, until `visit`
   // returns false. It may leave out those whose keys are not in `range`. Their values lie apart.
-  using Visitor = FunctionRef<bool(const Record& record)>;
+  using Visitor = absl::FunctionRef<bool(const Record& record)>;
   [[nodiscard]] virtual bool read(Position first, Position last, const Range& range,
                                   Visitor visit) = 0;
   // Reads a value of such a record, or of a copy of it.

@@ -34,7 +34,7 @@ ChangeParts::Part ChangeParts::take_first() {
   return first;
 }
 
-void ChangeParts::join(FunctionRef<bool(Position keep_before)> is_unwanted) {
+void ChangeParts::join(absl::FunctionRef<bool(Position keep_before)> is_unwanted) {
   std::deque<Part> parts = std::exchange(parts_, {});
   for (Part& part : parts) {
     if (part.keep_before != 0 && is_unwanted(part.keep_before)) part.keep_before = 0;

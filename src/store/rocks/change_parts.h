@@ -1,9 +1,10 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <deque>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "store/rocks/rocks_changes.h"
 
@@ -30,7 +31,7 @@ class ChangeParts {
   Part take_first();
 
   // The states for which this is true need not be kept: joins their parts with those before.
-  void join(FunctionRef<bool(Position keep_before)> is_unwanted);
+  void join(absl::FunctionRef<bool(Position keep_before)> is_unwanted);
 
   bool empty() const { return parts_.empty(); }
   // Bytes in memory.

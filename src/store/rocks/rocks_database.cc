@@ -1,5 +1,6 @@
 #include "store/rocks/rocks_database.h"
 
+#include <absl/functional/function_ref.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/listener.h>
@@ -14,7 +15,6 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/failpoint.h"
-#include "base/function_ref.h"
 #include "base/limits.h"
 #include "base/thresholds.h"
 #include "model/kv/state_hash.h"
@@ -64,7 +64,8 @@ bool is_of_state(std::string_view name) {
          name == kMarksName || name == kSummaryName;
 }
 
-Status visit_leases(rocksdb::Iterator& records, FunctionRef<void(const kv::LeaseChange&)> visit) {
+Status visit_leases(rocksdb::Iterator& records,
+                    absl::FunctionRef<void(const kv::LeaseChange&)> visit) {
   const rocksdb::Slice prefix(&kLeasePrefix, 1);
   for (records.Seek(prefix); records.Valid() && records.key().starts_with(prefix); records.Next()) {
     const Result<kv::LeaseChange> lease =
@@ -299,7 +300,7 @@ Result<std::uint64_t> RocksDatabase::read_number(std::string_view name,
   return *number;
 }
 
-Result<std::optional<kv::StateHash>> RocksDatabase::hash(FunctionRef<bool()> goes_on) {
+Result<std::optional<kv::StateHash>> RocksDatabase::hash(absl::FunctionRef<bool()> goes_on) {
   // A snapshot contains only complete batches, so its entries match its position.
   rocksdb::ManagedSnapshot snapshot(db_.get());
   const Result<Position> position = read_number(kPositionName, snapshot.snapshot());

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <atomic>
 #include <chrono>
 #include <functional>
@@ -10,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "base/ids.h"
 #include "base/status.h"
 #include "model/kv/changes.h"
@@ -114,7 +115,7 @@ class RocksDatabase {
   Result<std::optional<kv::Entry>> read_entry(std::string_view key);
 
   // Hashes the present state. It asks `goes_on` before each entry; after a no, the result is empty.
-  Result<std::optional<kv::StateHash>> hash(FunctionRef<bool()> goes_on);
+  Result<std::optional<kv::StateHash>> hash(absl::FunctionRef<bool()> goes_on);
 
   Result<std::optional<std::string>> metadata(std::string_view name);
   // The value is durable when this returns success, with either kind of Durability. Not for the
@@ -142,7 +143,7 @@ class RocksDatabase {
 
  private:
   class Listener;
-  using TakeRecord = FunctionRef<Status(std::string_view key, std::string_view record)>;
+  using TakeRecord = absl::FunctionRef<Status(std::string_view key, std::string_view record)>;
 
   RocksDatabase(const Options& options, rocksdb::Env* env, std::shared_ptr<Listener> listener);
   std::string place_of(std::string_view what) const;

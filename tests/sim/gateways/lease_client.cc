@@ -31,7 +31,8 @@ class LeaseClient final : public EtcdClient {
   static std::int64_t ttl_in(const Revision& state, int id) {
     return state.lease_ttls_s.contains(id) ? state.lease_ttls_s.at(id) : 0;
   }
-  bool had_ttl(const Clusters::Moment& since, int id, FunctionRef<bool(std::int64_t)> fits) const {
+  bool had_ttl(const Clusters::Moment& since, int id,
+               absl::FunctionRef<bool(std::int64_t)> fits) const {
     return clusters_.any_since(
         since, [&](const Revisions& all, std::int64_t at) { return fits(ttl_in(all[at], id)); });
   }

@@ -180,7 +180,7 @@ const RkvCluster* Clusters::check_header(const pb::ResponseHeader& header, const
 }
 
 bool Clusters::any_since(const Moment& begun,
-                         FunctionRef<bool(const Revisions&, std::int64_t)> test) const {
+                         absl::FunctionRef<bool(const Revisions&, std::int64_t)> test) const {
   for (std::size_t i = begun.cluster; i < all_.size(); ++i) {
     for (std::int64_t at = i == begun.cluster ? begun.revision : 0; at <= all_[i].present(); ++at) {
       if (test(all_[i].revisions, at)) return true;

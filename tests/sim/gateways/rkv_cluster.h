@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <deque>
 #include <functional>
 #include <memory>
@@ -8,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/function_ref.h"
 #include "server/replica/manager.h"
 #include "sim/gateways/etcd_model.h"
 #include "sim/gateways/world.h"
@@ -82,7 +83,8 @@ class Clusters {
   // this cluster has reached, and that is not before `least`.
   const RkvCluster* check_header(const pb::ResponseHeader& header, const Moment& least);
   // Whether `test` holds for some revision from `begun` up to now.
-  bool any_since(const Moment& begun, FunctionRef<bool(const Revisions&, std::int64_t)> test) const;
+  bool any_since(const Moment& begun,
+                 absl::FunctionRef<bool(const Revisions&, std::int64_t)> test) const;
 
   std::function<void()> on_revision;
   // What the gateways cannot know, because answers were lost.

@@ -1,5 +1,6 @@
-// The program of arm64_check.sh. It compares both ways to CRC-32C, at each length and alignment.
+// The program of arm64_check.sh. It compares CRC-32C with Boost's, at each length and alignment.
 
+#include <boost/crc.hpp>
 #include <cstdio>
 #include <string>
 #include <string_view>
@@ -13,7 +14,9 @@ int main() {
   for (std::size_t begin = 0; begin < 8; ++begin) {
     for (std::size_t size = 0; begin + size <= bytes.size(); ++size) {
       const std::string_view part(&bytes[begin], size);
-      is_right = is_right && rkv::crc32c(77, part) == rkv::crc32c_portable(77, part);
+      is_right = is_right && rkv::crc32c(0, part) ==
+                                 boost::crc<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true>(
+                                     part.data(), size);
     }
   }
   if (!is_right) std::puts("CRC-32C is wrong");

@@ -18,7 +18,7 @@ install_libraries() {
   rm -rf $build
   create "$prefix" gxx fmt libboost-devel libprotobuf rocksdb pkg-config libtirpc libhiredis \
     libedit libjemalloc nlohmann_json tsl_robin_map xxhash zlib openssl libnghttp2 libxcrypt \
-    simdjson
+    simdjson isa-l protozero libsystemd
   # spdlog is installed apart, because its package would hold fmt back. conda-forge lacks libcsv.
   create "$extra" --no-deps spdlog
   cp /usr/include/csv.h "$extra/include"

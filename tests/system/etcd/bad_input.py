@@ -187,7 +187,7 @@ def not_applied(address):
     client = Client(address)
     mistyped = {'key': b'never', 'result': 'NOTEQUAL', 'unknown': 1}
     answer = client.ask('kv/txn', {'compare': [mistyped], 'success': [put_step(b'never', b'')]})
-    expect_error(answer, INVALID, 'field compare.result must be one of', 'a mistyped name')
+    expect_error(answer, INVALID, 'field result has an unknown name', 'a mistyped name')
     expect('kvs' not in client.call('kv/range', key=b'never'), 'it is applied')
     expect_equal(client.send('http://host/health', None, 'GET').status, 200, 'the absolute form')
 

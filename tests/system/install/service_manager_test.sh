@@ -91,15 +91,15 @@ refused "TCP socket 'peer' has no use here" client:peer "tcp:$client" "tcp:$peer
 refused "UDP socket 'peer' has no use here" peer "udp:$peer"
 refused "'client' .*not an IPv4 or IPv6 socket" client unix:socket
 refused "'client' .*does not listen" client "bound:$client"
-refused 'LISTEN_FDS has 2 sockets, LISTEN_FDNAMES 1 names' client "tcp:$client" "tcp:$peer"
+refused 'LISTEN_FDS does not fit .*LISTEN_FDNAMES' client "tcp:$client" "tcp:$peer"
 expect_status 2 timeout $deadline \
   env LISTEN_FDNAMES=client LISTEN_FDS=1000 bash -c 'LISTEN_PID=$$ exec "$@"' - \
   "$RKVD" --data-dir one
-expect_match 'stderr' "$error" "LISTEN_FDS is '1000'"
+expect_match 'stderr' "$error" 'LISTEN_FDS does not fit'
 expect_status 2 timeout $deadline \
   env LISTEN_FDNAMES=client LISTEN_FDS=1 bash -c 'LISTEN_PID=$$ exec "$@" 3<&-' - \
   "$RKVD" --data-dir one
-expect_match 'stderr' "$error" "'client' \(descriptor 3\) is not a socket"
+expect_match 'stderr' "$error" 'LISTEN_FDS does not fit.*Bad file descriptor'
 
 step 'sockets for another process are not touched'
 start_process other.log env LISTEN_PID=1 LISTEN_FDS=1 LISTEN_FDNAMES=strange \
@@ -147,7 +147,7 @@ kill -KILL "$receiver"
 wait_for_end "$receiver"
 expect_status 2 timeout $deadline env NOTIFY_SOCKET="$PWD/notify" WATCHDOG_USEC=often "$RKVD" \
   --data-dir one
-expect_match 'stderr' "$error" "WATCHDOG_USEC is 'often'"
+expect_match 'stderr' "$error" 'WATCHDOG_USEC .* is not a positive number'
 
 step 'one that cannot start never says READY=1'
 rm -f received.log notify

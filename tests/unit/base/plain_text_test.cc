@@ -13,7 +13,7 @@ class PlainTextTest : public CppUnit::TestFixture {
   CPPUNIT_TEST_SUITE(PlainTextTest);
   CPPUNIT_TEST(keeps_ordinary_text);
   CPPUNIT_TEST(drops_a_byte_order_mark);
-  CPPUNIT_TEST(converts_utf16);
+  CPPUNIT_TEST(converts_utf16_and_utf32);
   CPPUNIT_TEST(keeps_other_encodings);
   CPPUNIT_TEST(unifies_line_ends);
   CPPUNIT_TEST(refuses_data_that_is_no_text);
@@ -30,7 +30,9 @@ class PlainTextTest : public CppUnit::TestFixture {
                                        .value());
   }
 
-  void converts_utf16() {
+  void converts_utf16_and_utf32() {
+    CPPUNIT_ASSERT_EQUAL("z"s, to_utf8("\xff\xfe\0\0z\0\0\0"s).value());
+    CPPUNIT_ASSERT_EQUAL("z"s, to_utf8("\0\0\xfe\xff\0\0\0z"s).value());
     CPPUNIT_ASSERT_EQUAL("K\xc3\xbc\n"s, to_utf8("\xff\xfeK\0\xfc\0\n\0"s).value());
     CPPUNIT_ASSERT_EQUAL("K\xc3\xbc\n"s, to_utf8("\xfe\xff\0K\0\xfc\0\n"s).value());
     CPPUNIT_ASSERT_EQUAL("\xf0\x9f\x98\x80"s, to_utf8("\xff\xfe\x3d\xd8\x00\xde"s).value());
@@ -49,9 +51,6 @@ class PlainTextTest : public CppUnit::TestFixture {
                                      "a"s,
                                      "\xff\xfe\0\xd8"s}) {
       CPPUNIT_ASSERT(to_utf8(bytes).status().code() == StatusCode::kInvalid);
-    }
-    for (const std::string& bytes : {"\xff\xfe\0\0z\0\0\0"s, "\0\0\xfe\xff\0\0\0z"s}) {
-      CPPUNIT_ASSERT(to_plain_text(bytes).status().reason().contains("UTF-32"));
     }
   }
 };

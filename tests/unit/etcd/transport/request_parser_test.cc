@@ -39,32 +39,34 @@ class EtcdRequestParserTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(std::string(R"(key: "abcd" value: "~~~~~~")"),
                          read<pb::PutRequest>(R"({"key":"YWJj\r\nZA=\n=\n","value":"fn5+fn5-"})"));
     for (const std::string text : {"Y", "YQ=", "YQ===", "YQ==YQ==", "Y Q==", "=", "\\u0159Q=="}) {
-      CPPUNIT_ASSERT_EQUAL(std::string("the field key must be a string in base64"),
-                           read<pb::PutRequest>(R"({"key":")" + text + "\"}"));
+      const std::string said = read<pb::PutRequest>(R"({"key":")" + text + "\"}");
+      CPPUNIT_ASSERT_MESSAGE(text + ": " + said, said.starts_with("the JSON is wrong"));
     }
   }
 
   void errors_name_the_field() {
-    const auto expect = [](std::string_view json, const std::string& problem) {
-      CPPUNIT_ASSERT_EQUAL("the field " + problem, read<pb::TxnRequest>(json));
+    const auto expect = [](std::string_view json, std::string_view field) {
+      const std::string said = read<pb::TxnRequest>(json);
+      CPPUNIT_ASSERT_MESSAGE(said, said.starts_with("the ") && said.contains(field));
+      CPPUNIT_ASSERT_MESSAGE(said, said.find_first_of("%\\\"\n") == said.npos);
     };
-    expect(R"({"x":1,"compare":[{"target":"VERSON","y":1}]})",
-           "compare.target must be one of VERSION, CREATE, MOD, VALUE, LEASE");
-    expect(R"({"failure":[{"requestPut":{"lease":9223372036854775808}}]})",
-           "failure.request_put.lease must be an integer of 64 bits");
-    expect(R"({"success":[{"request_put":{"prev_kv":[]}}]})",
-           "success.request_put.prev_kv must be true or false");
-    expect(R"({"success":[7]})", "success must be an object");
-    expect(R"({"success":[{"request_put":{},"request_range":{}}]})",
-           "success.request_range must not follow request_put");
+    expect(R"({"compare":[{"target":"VERSON"}]})", "target");
+    expect(R"({"x":1,"compare":[{"target":"VERSON","y":1}]})", "target");
+    expect(R"({"success":{"requestRange":{"sortOrder":"DOWN"}}})", "sort_order");
+    expect(R"({"failure":[{"requestPut":{"lease":9223372036854775808}}]})", "lease");
+    expect(R"({"failure":[{"requestPut":{"key":"%"}}]})", "key");
+    expect(R"({"success":[{"request_put":{"prev_kv":[]}}]})", "prev_kv");
+    expect(R"({"success":[7]})", "success");
+    expect(R"({"success":[{"request_put":{},"request_range":{}}]})", "request_range");
   }
 
   void malformed_json_is_refused() {
     for (const char* const json : {"{", "{,}", "{'a", "{'a\\", "{'\\u12", "{a}", "{a:}", "{a:b}",
                                    "{a:1 b:2}", "{a:[1}", "{a:[,]}", "{'a\":1}"}) {
-      CPPUNIT_ASSERT_MESSAGE(json, read<pb::Empty>(json).starts_with("the JSON is malformed"));
+      CPPUNIT_ASSERT_MESSAGE(json, read<pb::Empty>(json).starts_with("the JSON is wrong"));
     }
-    CPPUNIT_ASSERT(read<pb::Empty>("{a:" + std::string(1000, '[')).ends_with("levels deep"));
+    CPPUNIT_ASSERT(
+        read<pb::Empty>("{a:" + std::string(1000, '[')).starts_with("the JSON is wrong"));
   }
 
   void items_are_counted_behind_any_quotes() {

@@ -81,7 +81,7 @@ class LineParserTest : public CppUnit::TestFixture {
       line.pop_back();
       line.replace(random_.below(line.size() + 1), random_.below(2), some_of(pieces, 2));
       expect_as_library(line);
-      objects += parser_.parse(line).is_object() ? 1 : 0;
+      objects += parser_.parse(line).ok() ? 1 : 0;
     }
     CPPUNIT_ASSERT(objects > kRounds / 4 && objects < kRounds / 4 * 3);
   }
@@ -100,11 +100,9 @@ class LineParserTest : public CppUnit::TestFixture {
       fields += R"(,"key":"b")";
       expect_as_library(fields + "}");
     }
-    CPPUNIT_ASSERT(parser_.parse(fields + "}").is_discarded());
-    for (const std::size_t more : {0, 1}) {
-      const std::string value(LineParser::kQuickLineSizeMax - 8 + more, 'v');
-      CPPUNIT_ASSERT(parser_.parse(R"({"v":")" + value + "\"}") == Json({{"v", value}}));
-    }
+    CPPUNIT_ASSERT(parser_.parse(fields + "}").status().code() == StatusCode::kOverLimit);
+    const std::string value(kDumpLineMax - 8, 'v');
+    CPPUNIT_ASSERT(parser_.parse(R"({"v":")" + value + "\"}").value() == Json({{"v", value}}));
   }
 
   void entries_are_written_as_by_the_library() {

@@ -152,8 +152,10 @@ class TextInputTest : public CppUnit::TestFixture {
     }
     CPPUNIT_ASSERT_EQUAL(expected, read("\xff\xfe" + utf16(text, false)));
     CPPUNIT_ASSERT_EQUAL(expected, read("\xfe\xff" + utf16(text, true)));
-    CPPUNIT_ASSERT_EQUAL("(given: the UTF-16 text has half a character)"s, read("\xff\xfe"
-                                                                                "a"));
+    CPPUNIT_ASSERT_EQUAL("z\n"s, read("\xff\xfe\0\0z\0\0\0\n\0\0\0"s));
+    CPPUNIT_ASSERT_EQUAL("(given: the UTF-16LE text is corrupt)"s, read("\xff\xfe\0\xdcz\0"s));
+    CPPUNIT_ASSERT_EQUAL("(given: the UTF-16LE text ends within a character)"s, read("\xff\xfe"
+                                                                                     "a"));
   }
 
  private:

@@ -123,9 +123,8 @@ class ServiceManagerTest : public CppUnit::TestFixture {
     run_in_child([] {
       make_socket_at(kFirstDescriptor, AF_INET, SOCK_STREAM, true);
       hand_over("1", "client");
-      setenv("NOTIFY_SOCKET", "/not/there", 1);
       expect(ServiceManager::take_environment().ok(), "it is taken");
-      for (const char* name : {"LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "NOTIFY_SOCKET"}) {
+      for (const char* name : {"LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}) {
         expect(getenv(name) == nullptr, name);
       }
     });
@@ -147,7 +146,6 @@ class ServiceManagerTest : public CppUnit::TestFixture {
       make_socket_at(kFirstDescriptor, AF_INET, SOCK_STREAM, false);
       hand_over("1", "client");
       expect_refused("'client' (descriptor 3) does not listen");
-      expect(fcntl(kFirstDescriptor, F_GETFD) < 0, "it is closed");
     });
     run_in_child([] {
       const int file = open("/dev/null", O_RDONLY);
@@ -165,17 +163,17 @@ class ServiceManagerTest : public CppUnit::TestFixture {
   }
 
   void refuses_numbers_and_names_that_do_not_fit() {
-    for (const char* const count : {"", "x", "-1", "1x", "17", "99999999999999999999"}) {
+    for (const char* const count : {"", "x", "-1", "1x", "1000", "99999999999999999999"}) {
       run_in_child([count] {
         hand_over(count, "client");
-        expect_refused("LISTEN_FDS is '");
+        expect_refused("LISTEN_FDS does not fit");
       });
     }
-    for (const char* const names : {static_cast<const char*>(nullptr), "", "client:client"}) {
+    for (const char* const names : {"", "client:client"}) {
       run_in_child([names] {
         make_socket_at(kFirstDescriptor, AF_INET, SOCK_STREAM, true);
         hand_over("1", names);
-        expect_refused("FileDescriptorName=");
+        expect_refused("LISTEN_FDNAMES");
       });
     }
   }

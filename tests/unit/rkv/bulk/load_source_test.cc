@@ -115,9 +115,7 @@ class LoadSourceTest : public CppUnit::TestFixture {
                                                     "ELF\2\1\1\0\0\n"s));
     // Also where other lines look well, and from a source that cannot be read twice.
     CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("\x89PNG\t\1\n\x1a\n"));
-    CPPUNIT_ASSERT_EQUAL("!this is UTF-16 without a byte order mark: save it as UTF-8"s,
-                         loaded_as("a\0\t\0001\0\n\0"s + "b\0\n"s));
-    CPPUNIT_ASSERT(loaded_as("\xff\xfe\0\0z\0\0\0"s).contains("this is UTF-32"));
+    CPPUNIT_ASSERT(loaded_as("a\0\t\0001\0\n\0"s + "b\0\n"s).starts_with("!line 1"));
     CPPUNIT_ASSERT(loaded_as("{\n  \"rkv_dump\": 1\n}\n{\n").contains("jq -c"));
   }
 

@@ -33,12 +33,6 @@ class SegmentedLogAppendTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT_EQUAL(0x8A9136AAU, crc32c(0, std::string(32, '\0')));  // RFC 3720, B.4
     CPPUNIT_ASSERT_EQUAL(0x62A8AB43U, crc32c(0, std::string(32, '\xFF')));
     CPPUNIT_ASSERT_EQUAL(0xE3069283U, crc32c(crc32c(0, "1234"), "56789"));
-    Random random(1);
-    for (std::size_t size = 0; size < 100; ++size) {
-      std::string bytes;
-      for (std::size_t i = 0; i < size; ++i) bytes += static_cast<char>(random.next());
-      CPPUNIT_ASSERT_EQUAL(crc32c_portable(77, bytes), crc32c(77, bytes));
-    }
   }
 
   void segment_names_sort_as_their_numbers() {
