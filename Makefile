@@ -86,7 +86,8 @@ WARN += $(if $(IN_UNITS),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
 CCACHE := $(shell command -v ccache)
 export CCACHE_DEPEND := 1
 export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
-SHAREABLE := $(if $(CCACHE),-fdebug-prefix-map="$$PWD"=. $(if $(IS_CLANG),-Xclang -fno-pch-timestamp))
+SHAREABLE := $(if $(CCACHE),-fdebug-prefix-map="$$PWD"=. \
+                            $(if $(IS_CLANG),-Xclang -fno-pch-timestamp))
 COMPILE_CXX = $(CCACHE) $(CXX) $(TOOLCHAIN) -std=c++23 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) \
               -pthread $(SHAREABLE) $(CPPFLAGS) $(CXXFLAGS)
 # What rpcgen makes is C, and is compiled as it comes; it warns of unused things.
@@ -320,8 +321,9 @@ $(GEN)/%_clnt.c: $(GEN)/%.x $(GEN)/%.h
 # Looks once for what a build needs, and names the command that installs it.
 NEEDED_HEADERS := absl/container/btree_set.h boost/program_options.hpp csv.h fmt/format.h \
                   hiredis/hiredis.h histedit.h isa-l/crc.h jemalloc/jemalloc.h nlohmann/json.hpp \
-                  openssl/ssl.h protozero/pbf_reader.hpp rocksdb/db.h rpc/rpc.h simdjson.h snappy.h \
-                  spdlog/spdlog.h systemd/sd-daemon.h tsl/robin_set.h xxhash.h zlib.h zstd.h
+                  openssl/ssl.h protozero/pbf_reader.hpp rocksdb/db.h rpc/rpc.h simdjson.h \
+                  snappy.h spdlog/spdlog.h systemd/sd-daemon.h tsl/robin_set.h xxhash.h zlib.h \
+                  zstd.h
 GCC_MIN := 16
 $(BUILD)/packages:
 	@mkdir -p $(@D)

@@ -611,8 +611,8 @@ struct kv_peer {
 /*
  * The counter named "features" has the bits below for what a server can do. Each release has all
  * bits of the one before, so their sum is a number that grows with the release. Over TCP,
- * "cluster_features" has the lowest such number of the server and its peers, or 0 while one is down.
- * rkvd(8) lists all counters.
+ * "cluster_features" has the lowest such number of the server and its peers, or 0 while one is
+ * down. rkvd(8) lists all counters.
  */
 const KV_FEATURE_FEATURES = 1;      /* since 0.2.0: it has these two counters, and FEATURES */
 const KV_FEATURE_STATE_CHANGES = 2; /* since 0.2.0: STATE_CHANGES */
@@ -2643,14 +2643,14 @@ default:
 };
 
 /*
- * FEATURES (KV_FEATURE_FEATURES): a replica asks each start of a peer for its release. A peer counts
- * as down if its release is before 0.5.0, or if its number is below the level of the cluster.
+ * FEATURES (KV_FEATURE_FEATURES): a replica asks each start of a peer for its release. A peer
+ * counts as down if its release is before 0.5.0, or if its number is below the level of the cluster.
  *
  * The level says which commands may be in the log: 72 for those of 0.5.0, and from 0.6.0 on the
  * number of the release. KV_COMMAND_LEVEL raises it; src/server/members/PROTOCOL.txt has the rules.
  *
- * RAISE_LEVEL (KV_FEATURE_LEASES) has the same types, and only members of 0.5.0 call it, before they
- * propose a level. A member answers when its data directory is marked with that level, durably.
+ * RAISE_LEVEL (KV_FEATURE_LEASES) has the same types, and only members of 0.5.0 call it, before
+ * they propose a level. A member answers when its data directory has a durable mark of that level.
  */
 
 struct kv_features_args {

@@ -259,7 +259,7 @@ def check_scripts(pool, files, all_files):
         return True
 
     failed = list(pool.map(check, due)).count(False)
-    say(f'{len(due)} scripts checked, {failed} failed; {len(scripts) - len(due)} have passed before')
+    say(f'{len(due)} scripts checked, {failed} failed; {len(scripts) - len(due)} passed before')
     return not failed
 
 

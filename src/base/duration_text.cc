@@ -38,7 +38,7 @@ std::optional<double> take_term_ns(std::string_view& text) {
   if (text.starts_with(' ')) text.remove_prefix(1);
   const std::string_view name = text.substr(0, text.find_first_of(" .0123456789"));
   const auto* const unit = std::ranges::find_if(
-      kTypedUnits, [name](const TypedUnit& it) { return std::ranges::count(it.names, name) > 0; });
+      kTypedUnits, [name](const TypedUnit& it) { return std::ranges::contains(it.names, name); });
   if (name.empty() || unit == kTypedUnits.end()) return std::nullopt;
   text.remove_prefix(name.size());
   if (text.starts_with(' ')) text.remove_prefix(1);

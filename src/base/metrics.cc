@@ -17,7 +17,7 @@ void Metrics::add_gauge(std::string name, std::string help, Read read, Metric::S
 
 void Metrics::add(Metric metric) {
   const auto is_same = [&metric](const Metric& other) { return other.name == metric.name; };
-  RKV_CHECK(std::none_of(metrics_.begin(), metrics_.end(), is_same), "a metric has one owner");
+  RKV_CHECK(std::ranges::none_of(metrics_, is_same), "a metric has one owner");
   metrics_.push_back(std::move(metric));
 }
 

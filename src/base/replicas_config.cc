@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "base/bytes.h"
@@ -193,13 +194,17 @@ Status check_bare_ids(const std::vector<ReplicaAddress>& in_file,
     for (const ReplicaAddress& each : known) {
       if (same_host(each.host, line.host)) ids.push_back(each.id);
     }
-    if (ids.empty() || std::ranges::count(ids, line.id) > 0) continue;
+    if (ids.empty() || std::ranges::contains(ids, line.id)) continue;
     return Status::invalid(fmt::format(
         "{}: {} is replica {}, but its place among the hosts makes it replica {}; put the lines "
         "back as they were, or write each host's id before it, as 'rkv replicas' prints them",
         file_name, line.host, ids.front().value, line.id.value));
   }
   return Status();
+}
+
+std::vector<ReplicaId> ids_of(const std::vector<ReplicaAddress>& replicas) {
+  return replicas | std::views::transform(&ReplicaAddress::id) | std::ranges::to<std::vector>();
 }
 
 }  // namespace rkv

@@ -39,4 +39,6 @@ Result<std::vector<ReplicaAddress>> parse_replicas(std::string_view bytes,
 Status check_bare_ids(const std::vector<ReplicaAddress>& in_file,
                       const std::vector<ReplicaAddress>& known, std::string_view file_name);
 
+std::vector<ReplicaId> ids_of(const std::vector<ReplicaAddress>& replicas);
+
 }  // namespace rkv

@@ -310,8 +310,7 @@ class Reader {
   template <typename T>
   void read(Text<T> each) {
     const std::string_view data = take_opaque(each.size_max);
-    const bool is_line =
-        std::all_of(data.begin(), data.end(), [](char c) { return c >= ' ' && c <= '~'; });
+    const bool is_line = std::ranges::all_of(data, [](char c) { return c >= ' ' && c <= '~'; });
     if (ok()) each.value = is_line ? std::string(data) : printable(data, each.size_max);
   }
   template <typename T>

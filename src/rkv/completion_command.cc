@@ -170,9 +170,8 @@ ExitStatus run_completion(const Options& options, Session&) {
   if (arguments.size() == 3 && arguments[0] == "bash-words") {
     return print_bash_words(arguments[1], arguments[2]);
   }
-  const auto* const script =
-      std::find_if(kScripts.begin(), kScripts.end(),
-                   [&](const Script& each) { return each.shell == arguments[0]; });
+  const auto* const script = std::ranges::find_if(
+      kScripts, [&](const Script& each) { return each.shell == arguments[0]; });
   if (script == kScripts.end() || arguments.size() > 1) {
     return report("completion", Status::invalid("there are scripts for bash, zsh and fish"));
   }

@@ -31,7 +31,7 @@ constexpr const char* kPrompt = "rkv> ";
 // The reason why a line is refused; in a script with the number of the line.
 std::string with_place(const std::string& reason, std::string_view line, const LineSource& lines) {
   if (lines.is_interactive()) return reason;
-  const auto more = std::count(line.begin(), line.end(), '\n');
+  const auto more = std::ranges::count(line, '\n');
   if (more == 0) return fmt::format("line {}: {}", lines.line(), reason);
   const std::uint64_t last = lines.line() + static_cast<std::uint64_t>(more);
   return fmt::format("line {0}: {1}; lines {0} to {2} are not run", lines.line(), reason, last);

@@ -65,7 +65,7 @@ bool begins_transaction(std::string_view line) {
     follows_option = is_option && !word.text.contains('=');
   }
   const auto is_txn = [](const std::string& word) { return to_command_name(word, true) == "txn"; };
-  if (arguments.empty()) return std::any_of(doubtful.begin(), doubtful.end(), is_txn);
+  if (arguments.empty()) return std::ranges::any_of(doubtful, is_txn);
   return arguments.size() == 1 && is_txn(arguments.front());
 }
 

@@ -146,7 +146,7 @@ peers::Meetings ReplicaNode::make_meetings() {
   options.self = environment_.cluster.self;
   for (const ReplicaAddress& replica : environment_.cluster.replicas)
     options.replicas.push_back(replica.id);
-  std::sort(options.replicas.begin(), options.replicas.end());
+  std::ranges::sort(options.replicas);
   options.lease = environment_.options.paxos.lease;
   return peers::Meetings(
       options, data_->record,
@@ -352,9 +352,8 @@ Status ReplicaNode::begin(const Ports& ports) {
   if (!status.ok()) return status;
   peers_.start(this);
   const std::vector<net::Endpoint> endpoints = environment_.client_server.endpoints();
-  const bool takes_udp =
-      std::any_of(endpoints.begin(), endpoints.end(),
-                  [](const net::Endpoint& each) { return each.transport == net::Transport::kUdp; });
+  const bool takes_udp = std::ranges::any_of(
+      endpoints, [](const net::Endpoint& each) { return each.transport == net::Transport::kUdp; });
   environment_.logger.note(Logger::Tone::kPlain,
                            fmt::format("replica {} has started, with version {}",
                                        environment_.cluster.self.value, kSoftwareVersion));

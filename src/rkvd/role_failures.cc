@@ -50,7 +50,7 @@ Status check_roles(const std::vector<RoleFailure>& failures,
   std::set<std::string_view> left(roles.begin(), roles.end());
   for (const RoleFailure& failure : failures) {
     if (left.erase(failure.role) > 0) continue;
-    const bool is_known = std::find(roles.begin(), roles.end(), failure.role) != roles.end();
+    const bool is_known = std::ranges::contains(roles, failure.role);
     if (is_known) return Status::invalid("the role " + failure.role + " is to fail in two ways");
     return Status::invalid(
         fmt::format("there is no role {} to fail; this replica has {}", failure.role,

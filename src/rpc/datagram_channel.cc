@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <ranges>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -246,9 +247,7 @@ void DatagramChannel::looked_up(Result<std::vector<net::Address>> addresses) {
     end_all_not_sent(describe_errno(connect_error_), make_rpc_err(RPC_CANTSEND, connect_error_));
     return;
   }
-  std::vector<std::uint32_t> waiting;
-  waiting.reserve(calls_.size());
-  for (const auto& [xid, call] : calls_) waiting.push_back(xid);
+  const auto waiting = calls_ | std::views::keys | std::ranges::to<std::vector>();
   for (const std::uint32_t xid : waiting) send(xid);
   arm_timer();
 }
@@ -333,7 +332,7 @@ void DatagramChannel::take_refusals(const std::vector<std::uint32_t>& xids) {
   std::vector<std::uint32_t> refused;
   for (const std::uint32_t xid : xids) {
     const auto found = calls_.find(xid);
-    if (found == calls_.end() || std::count(refused.begin(), refused.end(), xid) > 0) continue;
+    if (found == calls_.end() || std::ranges::contains(refused, xid)) continue;
     if (found->second.times_sent <= 1) {
       refused.push_back(xid);
       continue;

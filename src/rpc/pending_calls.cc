@@ -45,7 +45,7 @@ std::vector<PendingCall> PendingCalls::take_before(std::uint64_t position) {
   for (const auto& [xid, call] : calls_) {
     if (call.extent.begin < position) found.emplace_back(call.extent.begin, xid);
   }
-  std::sort(found.begin(), found.end());
+  std::ranges::sort(found);
   std::vector<PendingCall> taken;
   taken.reserve(found.size());
   for (const auto& [begin, xid] : found) taken.push_back(take(xid));

@@ -137,8 +137,8 @@ bool encode_success_header(XDR* xdr, std::uint32_t xid) {
   std::int32_t* at = XDR_INLINE(xdr, static_cast<u_int>(sizeof words));
   if (at == nullptr) {
     // There is no room, or the place is not aligned, for example after a part of a reply.
-    return std::all_of(words.begin(), words.end(),
-                       [xdr](u_int& word) { return xdr_u_int(xdr, &word) != FALSE; });
+    return std::ranges::all_of(words,
+                               [xdr](u_int& word) { return xdr_u_int(xdr, &word) != FALSE; });
   }
   for (const u_int word : words) *at++ = static_cast<std::int32_t>(htonl(word));
   return true;

@@ -263,12 +263,12 @@ bool Server::overloaded(const ProcedureId& procedure) const {
   if (refusing_ || counters_.output_bytes >= limits_.output_bytes_max) return true;
   if (counters_.calls_waiting < limits_.calls_max && call_bytes_ < limits_.call_bytes_max)
     return false;
-  return std::ranges::count(urgent_, procedure) == 0 ||
+  return !std::ranges::contains(urgent_, procedure) ||
          counters_.calls_waiting >= limits_.calls_max + limits_.urgent_calls_extra;
 }
 
 bool Server::remembers_duplicates(const ProcedureId& procedure) const {
-  return std::find(remembered_.begin(), remembered_.end(), procedure) != remembered_.end();
+  return std::ranges::contains(remembered_, procedure);
 }
 
 bool Server::turn_has_room(std::size_t answer_size) const {

@@ -86,8 +86,8 @@ std::string why_too_few_roles(const Answers& answers) {
   std::size_t acceptors_stopped = 0;
   for (const ReplicaStatus* status : answers) {
     const std::vector<std::string> stopped = stopped_roles_of(*status);
-    if (std::ranges::count(stopped, "participant") > 0) return describe_stopped_roles(*status);
-    if (std::ranges::count(stopped, "acceptor") == 0) continue;
+    if (std::ranges::contains(stopped, "participant")) return describe_stopped_roles(*status);
+    if (!std::ranges::contains(stopped, "acceptor")) continue;
     if (2 * ++acceptors_stopped > status->peers.size())
       return "--fail has stopped too many acceptors";
   }
@@ -96,7 +96,7 @@ std::string why_too_few_roles(const Answers& answers) {
 
 // The rows as they would be without these members.
 std::vector<StatusRow> without(std::vector<StatusRow> rows, const std::vector<ReplicaId>& members) {
-  const auto is_left_out = [&members](ReplicaId id) { return std::ranges::count(members, id) > 0; };
+  const auto is_left_out = [&members](ReplicaId id) { return std::ranges::contains(members, id); };
   std::erase_if(rows, [&](const StatusRow& row) { return is_left_out(row.replica.id); });
   for (StatusRow& row : rows) {
     if (!row.status.ok()) continue;

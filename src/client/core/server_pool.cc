@@ -77,7 +77,7 @@ std::optional<ServerPool::Index> ServerPool::choose(const std::vector<Index>& tr
   };
   std::optional<Index> best;
   for (Index i = 0; i < entries_.size(); ++i) {
-    if (std::find(tried.begin(), tried.end(), i) != tried.end()) continue;
+    if (std::ranges::contains(tried, i)) continue;
     if (works(i)) return i;
     if (!best || comes_before(i, *best)) best = i;
   }
@@ -222,10 +222,9 @@ void ServerPool::mark_listed(const ReplicaList& list) {
   for (Index i = given_; i < entries_.size(); ++i) {
     Entry& entry = *entries_[i];
     if (entry.is_given) continue;
-    const auto found =
-        std::find_if(list.replicas.begin(), list.replicas.end(), [&](const ReplicaAddress& each) {
-          return Server{each.host, each.client_port} == entry.server;
-        });
+    const auto found = std::ranges::find_if(list.replicas, [&](const ReplicaAddress& each) {
+      return Server{each.host, each.client_port} == entry.server;
+    });
     const bool was_listed = std::exchange(entry.is_listed, found != list.replicas.end());
     if (!entry.is_listed) continue;
     entry.replica = found->id;

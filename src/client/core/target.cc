@@ -47,7 +47,7 @@ Target Target::with_servers(std::vector<Server> servers) const {
 Target Target::with_replicas(const std::vector<ReplicaAddress>& replicas) const {
   std::vector<Server> servers = servers_;
   for (Server& each : servers_of(replicas)) {
-    if (std::ranges::find(servers, each) == servers.end()) servers.push_back(std::move(each));
+    if (!std::ranges::contains(servers, each)) servers.push_back(std::move(each));
   }
   return with_servers(std::move(servers));
 }

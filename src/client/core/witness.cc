@@ -42,7 +42,7 @@ bool Witness::accounts_for(const std::vector<Server>& given) const {
   if (members < given.size() || is_odd()) return false;
   const std::vector<Server> listed = member_servers();
   const auto is_listed = [&listed](const std::string& name) {
-    return std::ranges::count(listed, name, &Server::name) > 0;
+    return std::ranges::contains(listed, name, &Server::name);
   };
   return !is_listed(server) || std::ranges::all_of(given, is_listed, &Server::name);
 }
@@ -101,7 +101,7 @@ bool may_replace(const Witness& candidate, const Witnesses& all,
   }
   std::vector<Server> kept = candidate.member_servers();
   std::erase_if(kept,
-                [&](const Server& each) { return std::ranges::count(old_members, each) == 0; });
+                [&](const Server& each) { return !std::ranges::contains(old_members, each); });
   return applied > seen || 2 * std::max(kept.size(), answering.size()) > old_members.size();
 }
 

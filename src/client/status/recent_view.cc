@@ -19,7 +19,7 @@ void add_event(std::vector<RecentView::Event>& merged, RecentView::Event event) 
     std::vector<std::uint32_t>& ids = earlier->replicas;
     const std::uint32_t id = event.replicas.front();
     if (earlier->happening.text != event.happening.text) continue;
-    if (std::ranges::count(ids, id) != 0) break;
+    if (std::ranges::contains(ids, id)) break;
     return void(ids.insert(std::ranges::upper_bound(ids, id), id));
   }
   merged.push_back(std::move(event));

@@ -20,7 +20,7 @@ void add_keys(RequiredRights& rights, Right right, const std::string& key,
 
 void add_lease(RequiredRights& rights, std::int64_t lease) {
   const auto id = static_cast<kv::LeaseId>(lease);
-  if (id != 0 && std::ranges::count(rights.leases, id) == 0) rights.leases.push_back(id);
+  if (id != 0 && !std::ranges::contains(rights.leases, id)) rights.leases.push_back(id);
 }
 
 void add_lock_keys(RequiredRights& rights, Right right, const std::string& name) {

@@ -8,6 +8,7 @@
 #include <array>
 #include <cctype>
 #include <optional>
+#include <ranges>
 #include <sstream>
 #include <utility>
 
@@ -139,10 +140,7 @@ Status Users::add(std::string_view line, const std::string& place) {
 }
 
 std::vector<std::string> Users::names() const {
-  std::vector<std::string> all;
-  all.reserve(by_name_.size());
-  for (const auto& [name, user] : by_name_) all.push_back(name);
-  return all;
+  return by_name_ | std::views::keys | std::ranges::to<std::vector>();
 }
 
 const User* Users::named(std::string_view name) const {

@@ -21,8 +21,8 @@ client::EventQuery query_of(const pb::WatchCreateRequest& begin) {
   query.range =
       span_of(begin.key().empty() ? std::string(1, '\0') : begin.key(), begin.range_end());
   query.wants_previous = begin.prev_kv();
-  query.wants_puts = std::ranges::count(begin.filters(), pb::WatchCreateRequest::NOPUT) == 0;
-  query.wants_dels = std::ranges::count(begin.filters(), pb::WatchCreateRequest::NODELETE) == 0;
+  query.wants_puts = !std::ranges::contains(begin.filters(), pb::WatchCreateRequest::NOPUT);
+  query.wants_dels = !std::ranges::contains(begin.filters(), pb::WatchCreateRequest::NODELETE);
   // rkv can have no key of such a range, and takes no watch of it.
   if (query.range.is_empty()) {
     query.range = kv::Range::of_key(query.range.first);

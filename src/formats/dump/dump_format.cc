@@ -217,7 +217,7 @@ const Json& DumpReader::header() const {
 Result<DumpRange> DumpReader::range() const {
   RKV_CHECK(ended_, "the end has been read");
   for (const auto& field : header().items()) {
-    if (is_header_checked_ || std::ranges::count(kUnhashedHeaderFields, field.key()) > 0) continue;
+    if (is_header_checked_ || std::ranges::contains(kUnhashedHeaderFields, field.key())) continue;
     return Status::invalid(
         fmt::format("the header has the unknown field '{}', and the dump has no hash of its "
                     "header: the range of the dump may be damaged",

@@ -83,7 +83,7 @@ Result<BoltFile> BoltFile::open(Source source) {
   if (status.ok()) status = file.check_digest();
   if (!status.ok()) return status;
   const auto keep = [&file](std::string_view name, std::string_view value) {
-    if (std::ranges::count(kReadBuckets, name) != 0) file.buckets_.emplace(name, value);
+    if (std::ranges::contains(kReadBuckets, name)) file.buckets_.emplace(name, value);
     return Status();
   };
   Walk walk{keep, std::vector<bool>(file.meta_.pages)};

@@ -112,7 +112,7 @@ class Translation {
     }
     const std::size_t rules_before = files.rules;
     const std::string who = (user.hash.empty() ? "cn " : "user ") + in_quotes(name);
-    const bool is_root = std::ranges::count(user.roles, kRootRole) != 0;
+    const bool is_root = std::ranges::contains(user.roles, kRootRole);
     if (is_root) add_rule(who + " admin", kRootRole);
     const Status status = is_root ? check_limits() : add_roles(name, user, who);
     if (user.hash.empty() && files.rules > rules_before) files.common_names.push_back(name);

@@ -6,7 +6,7 @@
 
 namespace rkv {
 
-bool FormerIds::contains(const ClusterId& id) const { return std::ranges::count(ids, id) > 0; }
+bool FormerIds::contains(const ClusterId& id) const { return std::ranges::contains(ids, id); }
 
 void FormerIds::add(const ClusterId& id) {
   if (ids.size() == kCountMax) ids.erase(ids.begin() + 1);

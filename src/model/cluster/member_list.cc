@@ -5,8 +5,8 @@
 namespace rkv {
 
 const Member* MemberList::find(ReplicaId id) const {
-  const auto found = std::find_if(members.begin(), members.end(),
-                                  [id](const Member& each) { return each.address.id == id; });
+  const auto found =
+      std::ranges::find_if(members, [id](const Member& each) { return each.address.id == id; });
   return found == members.end() ? nullptr : &*found;
 }
 

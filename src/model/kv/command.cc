@@ -152,8 +152,8 @@ bool frees_space(std::string_view command) {
            step.kind == Step::Kind::kDelRange;
   };
   const Transaction& transaction = *view.transaction;
-  return std::all_of(transaction.then.begin(), transaction.then.end(), frees) &&
-         std::all_of(transaction.otherwise.begin(), transaction.otherwise.end(), frees);
+  return std::ranges::all_of(transaction.then, frees) &&
+         std::ranges::all_of(transaction.otherwise, frees);
 }
 
 Result<Command> decode_command(std::string_view bytes) {

@@ -64,8 +64,8 @@ Status validate_transaction(const Transaction& transaction, const Bounds& bounds
 }
 
 bool only_reads(const Transaction& transaction) {
-  return std::all_of(transaction.then.begin(), transaction.then.end(), reads) &&
-         std::all_of(transaction.otherwise.begin(), transaction.otherwise.end(), reads);
+  return std::ranges::all_of(transaction.then, reads) &&
+         std::ranges::all_of(transaction.otherwise, reads);
 }
 
 bool needs_total_order(const Transaction& transaction) {
@@ -74,9 +74,9 @@ bool needs_total_order(const Transaction& transaction) {
            compare.target == Compare::Target::kModified;
   };
   const std::vector<Compare>& compares = transaction.compares;
-  return std::any_of(compares.begin(), compares.end(), asks_for_revision) ||
-         std::any_of(transaction.then.begin(), transaction.then.end(), removes_range) ||
-         std::any_of(transaction.otherwise.begin(), transaction.otherwise.end(), removes_range);
+  return std::ranges::any_of(compares, asks_for_revision) ||
+         std::ranges::any_of(transaction.then, removes_range) ||
+         std::ranges::any_of(transaction.otherwise, removes_range);
 }
 
 std::vector<std::string> keys_of(const Transaction& transaction) {
@@ -123,7 +123,7 @@ LeaseId first_lease_of(const Transaction& transaction) {
 
 bool uses_leases(const Transaction& transaction) {
   return first_lease_of(transaction) != 0 ||
-         std::ranges::count(transaction.compares, Compare::Target::kLease, &Compare::target) > 0;
+         std::ranges::contains(transaction.compares, Compare::Target::kLease, &Compare::target);
 }
 
 std::vector<LeaseId> leases_of(const std::vector<StepResult>& results) {

@@ -60,7 +60,7 @@ RuleFiles::Stamp RuleFiles::Stamp::of(const std::vector<std::string>& paths) {
 }
 
 bool RuleFiles::Stamp::has_link_swapped_since(const Stamp& earlier) const {
-  return std::any_of(links.begin(), links.end(), [&earlier](const auto& link) {
+  return std::ranges::any_of(links, [&earlier](const auto& link) {
     const auto found = earlier.links.find(link.first);
     return found != earlier.links.end() && found->second != link.second;
   });

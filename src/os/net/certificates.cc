@@ -184,10 +184,10 @@ std::string text_of(const ASN1_TIME* time) {
 }
 
 bool TlsPeer::is_named(std::string_view host) const {
-  if (std::ranges::count(names, host) > 0) return true;
+  if (std::ranges::contains(names, host)) return true;
   const Result<Address> numeric = Address::parse(host, 0);
   if (host.ends_with('.')) host.remove_suffix(1);
-  return std::ranges::count(names, numeric.ok() ? numeric.value().host() : in_lower_case(host)) > 0;
+  return std::ranges::contains(names, numeric.ok() ? numeric.value().host() : in_lower_case(host));
 }
 
 Status wrong_file(const TlsFile& file, const std::string& what) {

@@ -36,7 +36,7 @@ std::vector<Address> remember_addresses(const std::string& host,
   const auto add = [&](const Address& wanted) {
     const std::string text = wanted.host();
     const auto fresh = std::ranges::find(found, text, &Address::host);
-    if (fresh != found.end() && std::ranges::count(ordered, text, &Address::host) == 0)
+    if (fresh != found.end() && !std::ranges::contains(ordered, text, &Address::host))
       ordered.push_back(*fresh);
   };
   std::ranges::for_each(last_addresses(host, 0), add);

@@ -33,8 +33,8 @@ Result<std::vector<ListenAddress>> addresses_of_option(const std::string& option
   if (given.value().host == kEveryHost) return every_address(given.value().port);
   const Result<std::vector<Address>> found = resolve_now(given.value().host, given.value().port);
   if (!found.ok()) return found.status();
-  const bool has_v4 = std::any_of(found.value().begin(), found.value().end(),
-                                  [](const Address& each) { return !is_v6(each); });
+  const bool has_v4 =
+      std::ranges::any_of(found.value(), [](const Address& each) { return !is_v6(each); });
   std::vector<ListenAddress> addresses;
   for (const Address& each : found.value()) addresses.push_back({each, has_v4 && is_v6(each)});
   return addresses;

@@ -17,7 +17,7 @@ std::size_t find_peer_port(std::string_view text) {
   const std::size_t bracket = text.starts_with('[') ? text.find(']') : 0;
   const std::string_view ports = text.substr(std::min(bracket, text.size()));
   // An IPv6 address with two colons has them side by side.
-  const bool has_both = std::count(ports.begin(), ports.end(), ':') == 2 && !ports.contains("::");
+  const bool has_both = std::ranges::count(ports, ':') == 2 && !ports.contains("::");
   return has_both ? text.rfind(':') : text.size();
 }
 

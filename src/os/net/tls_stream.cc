@@ -203,7 +203,7 @@ Result<bool> TlsStream::handshake() {
   reads_left_ = kInnerReadsMax;
   const int returned = SSL_do_handshake(ssl_);
   if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST &&
-      std::ranges::count(terms_.protocols, kHttpProtocol) > 0) {
+      std::ranges::contains(terms_.protocols, kHttpProtocol)) {
     output_ = kReplyToPlainHttp;
     // Newer versions of OpenSSL have read only five bytes. A close with unread input is a reset.
     std::string rest(kPlainRequestBytesMax, '\0');

@@ -147,7 +147,7 @@ std::string failpoint_names() {
   for (const Failpoint* each = Failpoint::first(); each != nullptr; each = each->next()) {
     names.emplace_back(each->name());
   }
-  std::sort(names.begin(), names.end());
+  std::ranges::sort(names);
   std::string lines;
   for (const std::string& name : names) lines += name + "\n";
   return lines;

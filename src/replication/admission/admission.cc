@@ -148,7 +148,7 @@ void Admission::hold(const std::string& reason, TimePoint now) {
 }
 
 void Admission::has_asked_for(Duration time, const std::set<ReplicaId>& connected, TimePoint now) {
-  const bool may_get_answer = std::any_of(peers_.begin(), peers_.end(), [&](const auto& each) {
+  const bool may_get_answer = std::ranges::any_of(peers_, [&](const auto& each) {
     return !each.second.has_answered && connected.contains(each.first);
   });
   if (time < patience_ || (may_get_answer && time < kConnectedPatience)) return;
@@ -184,7 +184,7 @@ void Admission::saved(TimePoint now) {
 // ---- decisions ----------------------------------------------------------------------------------
 
 void Admission::settle(TimePoint now) {
-  is_asking_ = is_asking_ && std::any_of(peers_.begin(), peers_.end(), [](const auto& each) {
+  is_asking_ = is_asking_ && std::ranges::any_of(peers_, [](const auto& each) {
                  return !each.second.has_answered;
                });
   if (now >= began_ + record_.lease) record_.lease = options_.lease;
@@ -214,7 +214,7 @@ std::string Admission::judge(ReplicaId id, const Peer& peer) const {
     return {};
   }
   if (!record_.is_founded) {
-    const bool nobody_serves = std::all_of(peers_.begin(), peers_.end(), [](const auto& each) {
+    const bool nobody_serves = std::ranges::all_of(peers_, [](const auto& each) {
       return each.second.is_met && !each.second.meeting.is_founded;
     });
     if (nobody_serves) {
@@ -283,7 +283,7 @@ void Admission::remember() {
 
 bool Admission::is_ready() const {
   if (is_asking_ || !record_.refused.empty()) return false;
-  return std::none_of(peers_.begin(), peers_.end(), [](const auto& each) {
+  return std::ranges::none_of(peers_, [](const auto& each) {
     const Peer& peer = each.second;
     return peer.is_met && !peer.is_lost &&
            (peer.meeting.has_other_start || !peer.meeting.refusal.empty());
@@ -323,9 +323,8 @@ std::string Admission::why_waiting() const {
 // replicas, its list seems to be complete.
 bool Admission::knows_others(const Meeting& meeting) const {
   const std::vector<ReplicaId>& own = options_.replicas;
-  return std::any_of(meeting.disks.begin(), meeting.disks.end(), [&own](const auto& each) {
-    return std::find(own.begin(), own.end(), each.first) == own.end();
-  });
+  return std::ranges::any_of(
+      meeting.disks, [&own](const auto& each) { return !std::ranges::contains(own, each.first); });
 }
 
 std::string Admission::why_not_founded() const {

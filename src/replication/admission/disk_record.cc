@@ -20,8 +20,8 @@ void Record::begin(StartId start, std::uint64_t batch) {
 
 bool Record::has_been_at(const Progress& progress) const {
   if (progress.start == 0) return true;
-  const auto found = std::find_if(starts.begin(), starts.end(),
-                                  [&](const Start& each) { return each.id == progress.start; });
+  const auto found =
+      std::ranges::find_if(starts, [&](const Start& each) { return each.id == progress.start; });
   if (found == starts.end()) {
     return has_dropped_starts && progress.batch <= starts.front().began_after;
   }
@@ -34,7 +34,7 @@ std::string Record::why_unfit(const std::vector<ReplicaId>& replicas) const {
   std::string missing;
   std::string additional;
   for (const auto& [id, known] : disks) {
-    if (std::find(replicas.begin(), replicas.end(), id) == replicas.end()) {
+    if (!std::ranges::contains(replicas, id)) {
       missing += " " + std::to_string(id.value);
     }
   }

@@ -98,12 +98,12 @@ void CatchUp::try_next() {
   });
   if (others.empty()) return;
   const auto is_vain = [this](ReplicaId each) { return asked_in_vain_.contains(each); };
-  if (std::all_of(others.begin(), others.end(), is_vain)) {
+  if (std::ranges::all_of(others, is_vain)) {
     asked_in_vain_.clear();
     has_asked_all_ = true;
   }
   do {
-    const auto next = std::upper_bound(others.begin(), others.end(), source_);
+    const auto next = std::ranges::upper_bound(others, source_);
     source_ = next == others.end() ? others.front() : *next;
   } while (is_vain(source_));
 }

@@ -38,7 +38,7 @@ class CatchUp {
   // catch up from their logs.
   bool is_behind_every_log() const {
     const std::vector<ReplicaId>& members = context_.quorum.members();
-    return !has_no_source() && std::all_of(members.begin(), members.end(), [this](ReplicaId each) {
+    return !has_no_source() && std::ranges::all_of(members, [this](ReplicaId each) {
       return each == context_.options.self || refused_.contains(each);
     });
   }

@@ -41,15 +41,15 @@ void Leadership::begin_phase_two() {
 }
 
 Leadership::Follower& Leadership::follower(ReplicaId id) {
-  const auto found = std::find_if(followers_.begin(), followers_.end(),
-                                  [id](const Follower& each) { return each.id == id; });
+  const auto found =
+      std::ranges::find_if(followers_, [id](const Follower& each) { return each.id == id; });
   RKV_CHECK(found != followers_.end(), "a follower is another member");
   return *found;
 }
 
 std::optional<Slot> Leadership::learned_by(ReplicaId id) const {
-  const auto found = std::find_if(followers_.begin(), followers_.end(),
-                                  [id](const Follower& each) { return each.id == id && each.up; });
+  const auto found = std::ranges::find_if(
+      followers_, [id](const Follower& each) { return each.id == id && each.up; });
   return found == followers_.end() ? std::nullopt : std::optional(found->learned);
 }
 
@@ -248,7 +248,7 @@ bool Leadership::must_wait_for_learner() const {
   const Slot kept = learner.learned() - learner.truncated();
   if (learner.kept_bytes() < options.kept_bytes / 2 && kept < options.kept_slots / 2) return false;
   const Slot middle = learner.truncated() + kept / 2;
-  return std::any_of(followers_.begin(), followers_.end(), [&](const Follower& each) {
+  return std::ranges::any_of(followers_, [&](const Follower& each) {
     const bool learns = each.up && context_.now - each.learned_at < options.lag_patience;
     return learns && !context_.quorum.contains(each.id) && each.learned > learner.truncated() &&
            each.learned < middle;
@@ -547,7 +547,7 @@ std::string Leadership::must_step_down(bool may_catch_up) const {
   }
   if (has_stalled_disk()) return "its own disk stalls";
   if (context_.is_full() && context_.now >= context_.may_make_way_at &&
-      std::any_of(followers_.begin(), followers_.end(), [this](const Follower& each) {
+      std::ranges::any_of(followers_, [this](const Follower& each) {
         const auto reported = context_.peer_has_room.find(each.id);
         return each.up && context_.quorum.contains(each.id) &&
                reported != context_.peer_has_room.end() && reported->second;

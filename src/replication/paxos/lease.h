@@ -34,8 +34,8 @@ class LeaderLease {
     if (sent_at <= heard_[member]) return;
     heard_[member] = sent_at;
     const auto has_majority = [this](TimePoint time) {
-      const auto count = std::count_if(heard_.begin(), heard_.end(),
-                                       [time](TimePoint other) { return other >= time; });
+      const auto count =
+          std::ranges::count_if(heard_, [time](TimePoint other) { return other >= time; });
       return static_cast<std::size_t>(count) >= majority_;
     };
     for (const TimePoint time : heard_) {

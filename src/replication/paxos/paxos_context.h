@@ -122,9 +122,9 @@ class Context {
   bool is_full() const { return !log_has_room || is_unsaved_full() || is_unwritten_full(); }
   // False if so many peers have reported to be full that the others are no majority.
   bool majority_has_room() const {
-    const auto full = std::count_if(
-        peer_has_room.begin(), peer_has_room.end(),
-        [this](const auto& peer) { return !peer.second && quorum.contains(peer.first); });
+    const auto full = std::ranges::count_if(peer_has_room, [this](const auto& peer) {
+      return !peer.second && quorum.contains(peer.first);
+    });
     return quorum.size() - static_cast<std::size_t>(full) >= quorum.majority();
   }
   // A leader lets writes wait during a backlog, and a follower learns and fetches nothing.

@@ -32,8 +32,8 @@ Status check_accept(const Accept& accept, ReplicaId sender) {
 }
 
 Status check_submit(const Submit& submit) {
-  const bool has_no_op = std::any_of(submit.values.begin(), submit.values.end(),
-                                     [](const Value& value) { return value.is_no_op(); });
+  const bool has_no_op =
+      std::ranges::any_of(submit.values, [](const Value& value) { return value.is_no_op(); });
   return has_no_op ? Status::invalid("a write without a command") : Status();
 }
 

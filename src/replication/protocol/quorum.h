@@ -19,7 +19,7 @@ class Quorum {
   static constexpr std::size_t kMembersMax = 32;
 
   explicit Quorum(std::vector<ReplicaId> members) : members_(std::move(members)) {
-    std::sort(members_.begin(), members_.end());
+    std::ranges::sort(members_);
     RKV_CHECK(!members_.empty() && members_.size() <= kMembersMax, "a cluster has 1 to 32 members");
   }
 
@@ -27,12 +27,10 @@ class Quorum {
   std::size_t size() const { return members_.size(); }
   std::size_t majority() const { return members_.size() / 2 + 1; }
 
-  bool contains(ReplicaId member) const {
-    return std::binary_search(members_.begin(), members_.end(), member);
-  }
+  bool contains(ReplicaId member) const { return std::ranges::binary_search(members_, member); }
   // The index of this member, from 0.
   std::size_t index_of(ReplicaId member) const {
-    const auto found = std::lower_bound(members_.begin(), members_.end(), member);
+    const auto found = std::ranges::lower_bound(members_, member);
     RKV_CHECK(found != members_.end() && *found == member, "it is a member of the cluster");
     return static_cast<std::size_t>(found - members_.begin());
   }

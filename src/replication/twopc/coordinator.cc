@@ -267,7 +267,7 @@ void Coordinator::back_off(Write& write) {
 
 bool Coordinator::is_locked_by_another(const Write& write) const {
   const std::vector<std::string>& keys = write.submission.keys;
-  return std::any_of(keys.begin(), keys.end(), [this](const std::string& key) {
+  return std::ranges::any_of(keys, [this](const std::string& key) {
     const Claim* const holder = context_.locks.holder(key);
     return holder != nullptr && holder->id.coordinator != context_.options.self;
   });

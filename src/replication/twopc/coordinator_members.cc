@@ -31,8 +31,8 @@ void Coordinator::members_changed(const std::vector<ReplicaId>& before) {
   std::vector<std::size_t> places;  // now, of each earlier member; the size: it has left
   const std::vector<Member>& members = context_.members;
   for (const ReplicaId id : before) {
-    const auto found = std::find_if(members.begin(), members.end(),
-                                    [id](const Member& each) { return each.id == id; });
+    const auto found =
+        std::ranges::find_if(members, [id](const Member& each) { return each.id == id; });
     places.push_back(static_cast<std::size_t>(found - members.begin()));
   }
   std::vector<Outbox> outboxes(members.size());

@@ -556,8 +556,8 @@ void Participant::describe(View& view) const {
     });
   }
   view.in_doubt_count = in_doubt.size();
-  std::stable_sort(in_doubt.begin(), in_doubt.end(),
-                   [](const auto& a, const auto& b) { return a.since < b.since; });
+  std::ranges::stable_sort(in_doubt,
+                           [](const auto& a, const auto& b) { return a.since < b.since; });
   if (in_doubt.size() > kInDoubtShownMax) in_doubt.resize(kInDoubtShownMax);
   view.in_doubt = std::move(in_doubt);
 }

@@ -38,9 +38,8 @@ void Participant::end_those_of_left() {
   }
   for (const TxnId& id : open) {
     const protocol::TransactionNumber number{id.incarnation, id.number};
-    const bool is_committed =
-        find(id)->state == Entry::State::kPrepared &&
-        std::binary_search(committed_of_left_->begin(), committed_of_left_->end(), number);
+    const bool is_committed = find(id)->state == Entry::State::kPrepared &&
+                              std::ranges::binary_search(*committed_of_left_, number);
     decided(id, is_committed ? Decision::kCommit : Decision::kAbort);
   }
   // Every member has their outcomes, so no replica will ask for these.

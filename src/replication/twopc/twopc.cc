@@ -1,6 +1,7 @@
 #include "replication/twopc/twopc.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <variant>
@@ -189,9 +190,8 @@ void TwoPc::Parts::on(const protocol::PeerDown& down) {
 }
 
 void TwoPc::Parts::on(protocol::SetMembers&& members) {
-  std::vector<ReplicaId> before;
-  before.reserve(context.members.size());
-  for (const Member& member : context.members) before.push_back(member.id);
+  std::vector<ReplicaId> before =
+      context.members | std::views::transform(&Member::id) | std::ranges::to<std::vector>();
   context.set_members(members.replicas);
   coordinator.members_changed(before);
   participant.end_without_coordinator(std::move(members.committed));

@@ -69,12 +69,11 @@ class Context {
   std::string own_name() const { return name(options.self); }
 
   bool is_member(ReplicaId id) const {
-    return std::any_of(members.begin(), members.end(),
-                       [id](const Member& each) { return each.id == id; });
+    return std::ranges::any_of(members, [id](const Member& each) { return each.id == id; });
   }
   Member& member(ReplicaId id) {
-    const auto found = std::find_if(members.begin(), members.end(),
-                                    [id](const Member& each) { return each.id == id; });
+    const auto found =
+        std::ranges::find_if(members, [id](const Member& each) { return each.id == id; });
     RKV_CHECK(found != members.end(), "the replica is another member of the cluster");
     return *found;
   }
@@ -87,8 +86,8 @@ class Context {
   }
   // Whether a replica is a member that can be reached.
   bool is_up(ReplicaId id) const {
-    return std::any_of(members.begin(), members.end(),
-                       [id](const Member& each) { return each.id == id && each.up; });
+    return std::ranges::any_of(members,
+                               [id](const Member& each) { return each.id == id && each.up; });
   }
   // From now on these replicas take part, with this one.
   void set_members(const std::vector<ReplicaId>& replicas) {

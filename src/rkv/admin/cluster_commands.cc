@@ -199,10 +199,10 @@ std::string describe_lagging_voters(const std::vector<StatusRow>& rows,
   std::size_t current = 1;
   std::vector<std::uint32_t> needed;
   for (const client::PeerStatus& peer : status.peers) {
-    if (std::ranges::count(learners, peer.id) > 0) continue;
+    if (std::ranges::contains(learners, peer.id)) continue;
     ++voters;
     if (!peer.up) continue;  // it is not catching up
-    if (std::ranges::count(lagging, peer.id) > 0) {
+    if (std::ranges::contains(lagging, peer.id)) {
       needed.push_back(peer.id.value);
     } else {
       ++current;
@@ -223,7 +223,7 @@ client::Verdict verdict_on(const std::vector<StatusRow>& rows, const Status& rea
   std::vector<client::Server> servers;
   std::vector<ReplicaId> tried;
   for (const StatusRow& row : rows) {
-    if (std::ranges::count(verdict.try_at, row.replica.id) == 0) continue;
+    if (!std::ranges::contains(verdict.try_at, row.replica.id)) continue;
     servers.push_back(server_of(row, target));
     tried.push_back(row.replica.id);
   }
@@ -244,7 +244,7 @@ bool has_missed_cluster(const std::vector<StatusRow>& rows, const client::Target
     const client::Witness witness = client::Witness::of(row.status.value());
     works_elsewhere |= witness.works();
     const bool is_named =
-        std::ranges::count(target.servers(), row.address, &client::Server::name) > 0;
+        std::ranges::contains(target.servers(), row.address, &client::Server::name);
     if (is_named && !witness.serves) ++named_and_closed;
   }
   return works_elsewhere && named_and_closed == target.servers().size();
@@ -292,8 +292,8 @@ Status check_one_cluster(const client::Target& target, Duration timeout) {
 // Says how many replicas did not answer.
 ExitStatus exit_status_after(const std::vector<StatusRow>& rows,
                              const std::vector<StatusRow>& judged, const Status& read) {
-  const auto failed = std::count_if(rows.begin(), rows.end(),
-                                    [](const StatusRow& row) { return !row.status.ok(); });
+  const auto failed =
+      std::ranges::count_if(rows, [](const StatusRow& row) { return !row.status.ok(); });
   if (failed == 0) return read.ok() && why_two_clusters(rows).empty() ? kExitOk : kExitUnavailable;
   write_error(fmt::format("status: {} of {} replicas did not answer", failed, rows.size()));
   if (const std::size_t hidden = rows.size() - judged.size(); hidden > 0) {

@@ -33,8 +33,8 @@ std::vector<StatusRow> ask_all(const std::vector<ReplicaAddress>& replicas, cons
     }
     rows.push_back(std::move(row));
   }
-  std::sort(rows.begin(), rows.end(),
-            [](const StatusRow& a, const StatusRow& b) { return a.replica.id < b.replica.id; });
+  std::ranges::sort(
+      rows, [](const StatusRow& a, const StatusRow& b) { return a.replica.id < b.replica.id; });
   return rows;
 }
 
@@ -43,7 +43,7 @@ bool ask_named(const client::Target& target, const Options& options, std::vector
   if (std::ranges::all_of(rows, has_answer)) return false;
   std::vector<client::Server> named = target.servers();
   std::erase_if(named, [&rows](const client::Server& server) {
-    return std::ranges::find(rows, server.name(), &StatusRow::address) != rows.end();
+    return std::ranges::contains(rows, server.name(), &StatusRow::address);
   });
   if (named.empty()) return false;
   const Duration timeout = std::min(options.timeout, kTrialTime);

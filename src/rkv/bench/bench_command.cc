@@ -206,8 +206,7 @@ void Bench::show_run(Duration time) {
 }
 
 Status Bench::remove_keys() {
-  const auto count =
-      static_cast<std::uint64_t>(std::count(may_exist_.begin(), may_exist_.end(), true));
+  const auto count = static_cast<std::uint64_t>(std::ranges::count(may_exist_, true));
   if (count == 0) return Status();
   Status failure;
   std::uint64_t next = 0;

@@ -75,7 +75,7 @@ class JsonEventReader : public std::streambuf {
     if (!bytes.ok()) status_ = bytes.status();
     has_ended_ = !bytes.ok() || bytes.value().empty();
     if (has_ended_) return traits_type::eof();
-    lines_ += std::count(bytes_.begin(), bytes_.end(), '\n');
+    lines_ += std::ranges::count(bytes_, '\n');
     bytes_ = bytes.value();
     since_token_ += bytes_.size();
     setg(bytes_.data(), bytes_.data(), bytes_.data() + bytes_.size());

@@ -79,7 +79,7 @@ class RepeatedKeys {
   }
 
   std::uint64_t count() {
-    std::sort(hashes_.begin(), hashes_.end());
+    std::ranges::sort(hashes_);
     std::uint64_t count = 0;
     for (std::size_t i = 1; i < hashes_.size(); ++i) {
       const bool is_second = i == 1 || hashes_[i - 2] != hashes_[i];

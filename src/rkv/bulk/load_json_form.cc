@@ -34,7 +34,7 @@ class KnownFields {
         "mod_revision", "create_revision", "created",    "modified",
         "complete",     "position",        "cluster_id", "revision"};
     std::string lower = in_lower_case(name);
-    if (std::find(kNames.begin(), kNames.end(), lower) == kNames.end()) {
+    if (!std::ranges::contains(kNames, lower)) {
       has_others_ = true;
     } else {
       fields_[std::move(lower)] = std::move(value);

@@ -22,7 +22,7 @@ bool is_blank(std::string_view line) {
 
 // Whether the line has control characters that no text has in any encoding.
 bool has_controls(std::string_view line) {
-  return std::any_of(line.begin(), line.end(), [](char c) {
+  return std::ranges::any_of(line, [](char c) {
     constexpr std::string_view kOfText = "\a\b\t\v\f\r\x1b";
     return static_cast<unsigned char>(c) < ' ' && !kOfText.contains(c);
   });

@@ -223,7 +223,7 @@ std::uint64_t load_directory(const std::string& directory, const LoadRules& rule
   Found found;
   const fs::path root(directory);
   walk(root, rules, sink, &found);
-  std::sort(found.keys.begin(), found.keys.end());
+  std::ranges::sort(found.keys);
   const std::size_t total = found.keys.size();
   std::size_t done = 0;
   for (std::string& key : found.keys) {

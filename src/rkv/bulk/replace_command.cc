@@ -152,7 +152,7 @@ class Replacement {
   }
 
   Status put_keys_of(Round round, InputFile& file) {
-    if (std::ranges::count(plan_, round, &Planned::round) == 0) return Status();
+    if (!std::ranges::contains(plan_, round, &Planned::round)) return Status();
     if (Status status = file.rewind(); !status.ok()) return status;
     input::TextInput text(file);
     DumpEntries dump = entries_of_dump(text);

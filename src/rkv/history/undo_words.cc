@@ -14,7 +14,7 @@ namespace {
 std::string given_words(const Options& options, std::initializer_list<std::string_view> names) {
   std::string words;
   for (const GivenOption& each : options.given) {
-    if (std::ranges::count(names, each.spec->name) == 0) continue;
+    if (!std::ranges::contains(names, each.spec->name)) continue;
     words += " " + each.shown + (each.spec->value.empty() ? "" : " " + shell_word(each.value));
   }
   return words;

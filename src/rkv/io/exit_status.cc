@@ -40,8 +40,7 @@ ExitStatus worse_of(ExitStatus a, ExitStatus b) {
   constexpr std::array kFromWorst = {kExitPartlyApplied, kExitUnknown,  kExitError,
                                      kExitUnavailable,   kExitDenied,   kExitOverLimit,
                                      kExitUsage,         kExitNotFound, kExitOk};
-  return *std::find_if(kFromWorst.begin(), kFromWorst.end(),
-                       [&](ExitStatus each) { return each == a || each == b; });
+  return *std::ranges::find_if(kFromWorst, [&](ExitStatus each) { return each == a || each == b; });
 }
 
 }  // namespace rkv::cli

@@ -27,7 +27,7 @@ using Cells = std::vector<std::string>;
 // The number of characters in UTF-8 text; wide and combining ones count as one.
 std::size_t width_of(std::string_view text) {
   return static_cast<std::size_t>(
-      std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xC0) != 0x80; }));
+      std::ranges::count_if(text, [](char c) { return (c & 0xC0) != 0x80; }));
 }
 
 // The columns of a drawn table: their widths, and which have only numbers.

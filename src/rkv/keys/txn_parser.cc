@@ -158,7 +158,7 @@ bool TxnParser::is_end(std::string_view line) {
 
 Status TxnParser::take(std::string_view line) {
   const std::size_t begin = line_ + 1;
-  line_ = begin + static_cast<std::size_t>(std::count(line.begin(), line.end(), '\n'));
+  line_ = begin + static_cast<std::size_t>(std::ranges::count(line, '\n'));
   Result<Words> words = split_words(line);
   Status status = words.ok() ? take_words(std::move(words).value()) : words.status();
   if (status.ok()) return status;

@@ -135,8 +135,7 @@ Choices choices_for(const std::vector<std::string>& before, const std::string& t
   begun = in_lower_case(begun);
   std::erase_if(choices.words,
                 [&](const Choices::Word& word) { return !word.text.starts_with(begun); });
-  std::sort(choices.words.begin(), choices.words.end(),
-            [](const auto& a, const auto& b) { return a.text < b.text; });
+  std::ranges::sort(choices.words, [](const auto& a, const auto& b) { return a.text < b.text; });
   return choices;
 }
 

@@ -99,7 +99,7 @@ std::string general_help(bool in_shell) {
   for (const CommandSpec& command : command_table()) {
     if (find_command(command.name, in_shell) == nullptr) continue;
     const bool is_only_named =
-        command.name == "help" || std::ranges::count(kOnlyNamed, command.name) > 0;
+        command.name == "help" || std::ranges::contains(kOnlyNamed, command.name);
     if (!in_shell && is_only_named) continue;
     std::string usage = usage_of(command);
     // One line for each command: its own help has all arguments.

@@ -36,7 +36,7 @@ Status check_trace(const Options& options) {
         "give either a command, as in 'rkv trace put KEY VALUE', or --for SECONDS");
   }
   if (!options.trace_time &&
-      std::ranges::count(kTracedCommands, to_command_name(options.arguments[0], false)) == 0) {
+      !std::ranges::contains(kTracedCommands, to_command_name(options.arguments[0], false))) {
     return Status::invalid(fmt::format("{} is none of {}; --for shows what other commands cause",
                                        printable(options.arguments[0]),
                                        fmt::join(kTracedCommands, ", ")));
@@ -123,7 +123,7 @@ void name_reader(client::Client& client, const TracedCluster& cluster,
     const auto replica =
         std::ranges::find(replicas, cluster.replica_at(server.name()), &TracedReplica::id);
     const bool is_traced = replica != replicas.end() && replica->is_traced;
-    if (!is_traced && std::ranges::count(cluster.aliases, server) == 0) continue;
+    if (!is_traced && !std::ranges::contains(cluster.aliases, server)) continue;
     std::ignore =
         client.call(client::Trace{{}, client.id(), false, server.name()}, {.timeout = kTrialTime});
   }

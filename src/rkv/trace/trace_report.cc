@@ -77,7 +77,7 @@ std::vector<std::string> legend_of(const std::vector<TracedTry>& tries) {
   for (const TracedTry& it : tries) {
     if (!it.is_for_state()) continue;
     std::string line = fmt::format("from the client: {}", served_by(it.name()));
-    if (std::ranges::count(legend, line) == 0) legend.push_back(std::move(line));
+    if (!std::ranges::contains(legend, line)) legend.push_back(std::move(line));
   }
   if (legend.empty()) legend.push_back("from a client, for example: " + served_by("PUT"));
   legend.emplace_back("between replicas: each arrow is an rput (RPUT of kv.x), or its result");

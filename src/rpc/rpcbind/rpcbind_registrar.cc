@@ -11,8 +11,8 @@ namespace rkv::rpc {
 namespace {
 
 const RpcbindEntry* find_in(const std::vector<RpcbindEntry>& entries, std::string_view netid) {
-  const auto found = std::find_if(entries.begin(), entries.end(),
-                                  [netid](const RpcbindEntry& at) { return at.netid == netid; });
+  const auto found =
+      std::ranges::find_if(entries, [netid](const RpcbindEntry& at) { return at.netid == netid; });
   return found == entries.end() ? nullptr : &*found;
 }
 
@@ -31,8 +31,8 @@ bool has_taken_over(const net::Address& own, const net::Address& entry) {
 }  // namespace
 
 std::size_t RpcbindCheck::registered() const {
-  return static_cast<std::size_t>(std::count_if(
-      states.begin(), states.end(), [](const RpcbindState& state) { return state.is_registered; }));
+  return static_cast<std::size_t>(
+      std::ranges::count_if(states, [](const RpcbindState& state) { return state.is_registered; }));
 }
 
 bool RpcbindCheck::is_settled() const {
@@ -45,9 +45,9 @@ RpcbindRegistrar::RpcbindRegistrar(Options options, const std::vector<net::Endpo
       client_(options_.socket_path, options_.call_timeout),
       stopping_(stopping) {
   for (const net::Endpoint& endpoint : endpoints) {
-    const bool is_known = std::any_of(
-        endpoints_.begin(), endpoints_.end(),
-        [&](const net::Endpoint& known) { return netid_of(known) == netid_of(endpoint); });
+    const bool is_known = std::ranges::any_of(endpoints_, [&](const net::Endpoint& known) {
+      return netid_of(known) == netid_of(endpoint);
+    });
     if (!is_known) endpoints_.push_back(endpoint);
   }
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -199,9 +200,7 @@ Status load_restore_notes(ReplicaData& data) {
 Status check_replicas(const DataOptions& options, const std::vector<ReplicaAddress>& replicas,
                       const ReplicaData& data) {
   if (data.files.identity().single) return {};
-  std::vector<ReplicaId> ids;
-  ids.reserve(replicas.size());
-  for (const ReplicaAddress& each : replicas) ids.push_back(each.id);
+  std::vector<ReplicaId> ids = ids_of(replicas);
   const std::string why = data.record.why_unfit(ids);
   if (why.empty()) return {};
   return Status::invalid(
@@ -218,9 +217,8 @@ Status check_bare_file(const DataOptions& options, const std::vector<ReplicaAddr
   if (!options.is_file_bare || (list.members.empty() && !data.record.is_founded)) return {};
   const Result<std::optional<std::string>> noted = data.files.store().metadata(kReplicasFileKey);
   if (!noted.ok()) return noted.status();
-  std::vector<ReplicaAddress> known;
-  known.reserve(list.members.size());
-  for (const Member& member : list.members) known.push_back(member.address);
+  std::vector<ReplicaAddress> known =
+      list.members | std::views::transform(&Member::address) | std::ranges::to<std::vector>();
   if (const auto earlier = parse_replicas(noted.value().value_or(""), ""); earlier.ok()) {
     known.insert(known.end(), earlier.value().begin(), earlier.value().end());
   } else {

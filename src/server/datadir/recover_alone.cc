@@ -145,8 +145,8 @@ Status find_lists(const KnownMetadata& known, const MembersAt& of_state, Survivo
   lists = survivor.writes.lists;
   lists.insert(lists.end(), {of_state, joined, told, record.members, record.next});
   std::erase_if(lists, [](const MembersAt& each) { return each.slot == 0; });
-  std::stable_sort(lists.begin(), lists.end(),
-                   [](const MembersAt& a, const MembersAt& b) { return a.slot > b.slot; });
+  std::ranges::stable_sort(lists,
+                           [](const MembersAt& a, const MembersAt& b) { return a.slot > b.slot; });
   for (const MembersAt& each : lists) {
     const Member* const member = each.list.find(survivor.identity.replica);
     if (member != nullptr && !survivor.self) survivor.self = *member;
@@ -161,7 +161,7 @@ bool serves_alone_already(const Survivor& survivor) {
   };
   return survivor.identity.single && survivor.identity.recovering_to == 0 &&
          survivor.log_damage.empty() && !survivor.lacks_write_ahead_log &&
-         std::all_of(survivor.lists.begin(), survivor.lists.end(), has_only_self);
+         std::ranges::all_of(survivor.lists, has_only_self);
 }
 
 Result<Survivor> read_survivor(const DataOptions& options, const posix::DataDirectory& directory) {

@@ -29,9 +29,9 @@ void ChangeSender::note(Position position, const std::vector<kv::Change>& change
     bytes += receiver.notes.bytes();
   }
   if (bytes <= kNotesBytesMax) return;
-  const auto largest = std::max_element(
-      receivers_.begin(), receivers_.end(),
-      [](const auto& a, const auto& b) { return a.second.notes.bytes() < b.second.notes.bytes(); });
+  const auto largest = std::ranges::max_element(receivers_, [](const auto& a, const auto& b) {
+    return a.second.notes.bytes() < b.second.notes.bytes();
+  });
   environment_.logger.warning(
       "over {} MiB have changed since {} began to copy the state: it has to begin again. It can "
       "catch up only while less is written",

@@ -38,8 +38,8 @@ Result<MemberList> Editor::present() const {
     list.members.push_back(std::move(member));
     list.last_id = std::max(list.last_id, address.id);
   }
-  std::sort(list.members.begin(), list.members.end(),
-            [](const Member& a, const Member& b) { return a.address.id < b.address.id; });
+  std::ranges::sort(list.members,
+                    [](const Member& a, const Member& b) { return a.address.id < b.address.id; });
   return list;
 }
 

@@ -22,7 +22,7 @@ constexpr Duration kNewcomerStateTime = seconds(10);
 constexpr Duration kNewcomerSilenceMax = milliseconds(1500);
 
 void add_if_new(ReplicaId id, std::vector<ReplicaId>& all) {
-  if (std::find(all.begin(), all.end(), id) == all.end()) all.push_back(id);
+  if (!std::ranges::contains(all, id)) all.push_back(id);
 }
 
 }  // namespace
@@ -216,8 +216,8 @@ void ListDriver::end_round() {
   // end() gets a copy, because it begins a round, which resets failure_.
   if (!failure_.ok()) return end(std::exchange(failure_, Status()));
   if (stage_ == Stage::kPausing) return end_pausing_round();
-  const bool all_have_it = std::all_of(answers_.begin(), answers_.end(),
-                                       [](const auto& each) { return each.second.is_done; });
+  const bool all_have_it =
+      std::ranges::all_of(answers_, [](const auto& each) { return each.second.is_done; });
   if (!all_have_it) return end(Status::unavailable("a member has not written the change down"));
   if (const std::string reason = why_undecidable(); !reason.empty()) {
     return end(Status::unavailable(reason));

@@ -37,10 +37,8 @@ ListKeeper::ListKeeper(const ListEnvironment& environment)
 
 std::vector<ReplicaId> ListKeeper::voters() const {
   if (in_force_.slot != 0) return in_force_.list.voters();
-  std::vector<ReplicaId> all;
-  all.reserve(environment_.cluster.replicas.size());
-  for (const ReplicaAddress& each : environment_.cluster.replicas) all.push_back(each.id);
-  std::sort(all.begin(), all.end());
+  std::vector<ReplicaId> all = ids_of(environment_.cluster.replicas);
+  std::ranges::sort(all);
   return all;
 }
 
@@ -55,8 +53,7 @@ EndedTransactions ListKeeper::ended_of(ReplicaId lost) const {
   const protocol::Transactions& committed = record_.committed;
   for (const protocol::InDoubtAt& each : in_doubt_) {
     if (each.key.empty()) continue;
-    ended.first.emplace_back(
-        each.key, std::binary_search(committed.begin(), committed.end(), each.transaction));
+    ended.first.emplace_back(each.key, std::ranges::binary_search(committed, each.transaction));
   }
   return ended;
 }
@@ -159,7 +156,7 @@ std::string ListKeeper::why_not_prepared(const protocol::ListRequest& request) c
   // A write needs every voter, so each must reach a new one.
   const std::vector<ReplicaId> before = voters();
   for (const ReplicaId id : request.next.list.voters()) {
-    const bool is_new = std::find(before.begin(), before.end(), id) == before.end();
+    const bool is_new = !std::ranges::contains(before, id);
     if (!is_new || id == environment_.cluster.self || environment_.peers.is_up(id)) continue;
     return name_of(environment_.cluster.self) + " cannot reach " + name_of(id);
   }
@@ -266,7 +263,7 @@ void ListKeeper::ask_driver() {
 // one that has left.
 bool ListKeeper::have_same_voters() const {
   const std::vector<ReplicaId> own = voters();
-  return std::all_of(own.begin(), own.end(), [&](ReplicaId id) {
+  return std::ranges::all_of(own, [&](ReplicaId id) {
     if (id == environment_.cluster.self) return true;
     const admission::Meeting* const last = environment_.admission.meeting_of(id);
     if (last == nullptr) return false;
@@ -277,8 +274,8 @@ bool ListKeeper::have_same_voters() const {
 bool ListKeeper::is_finished() const {
   const std::vector<ReplicaId> own = voters();
   const std::vector<env::PeerState> peers = environment_.peers.states();
-  return !is_adopting_ && std::all_of(peers.begin(), peers.end(), [&](const env::PeerState& peer) {
-    if (!peer.up || std::find(own.begin(), own.end(), peer.id) == own.end()) return true;
+  return !is_adopting_ && std::ranges::all_of(peers, [&](const env::PeerState& peer) {
+    if (!peer.up || !std::ranges::contains(own, peer.id)) return true;
     const admission::Meeting* const last = environment_.admission.meeting_of(peer.id);
     return last != nullptr && last->members.slot >= in_force_.slot;
   });

@@ -33,10 +33,10 @@ Status LogChanges::check_takes_lost() const {
 
 // Returns the names of the voters that are down, or nothing if a majority is up.
 std::optional<std::string> LogChanges::too_many_down(const std::vector<ReplicaId>& voters) const {
-  std::size_t up = std::count(voters.begin(), voters.end(), environment_.cluster.self) == 0 ? 0 : 1;
+  std::size_t up = !std::ranges::contains(voters, environment_.cluster.self) ? 0 : 1;
   std::string down;
   for (const env::PeerState& peer : environment_.peers.states()) {
-    if (std::find(voters.begin(), voters.end(), peer.id) == voters.end()) continue;
+    if (!std::ranges::contains(voters, peer.id)) continue;
     if (peer.up) {
       ++up;
     } else {
@@ -48,10 +48,7 @@ std::optional<std::string> LogChanges::too_many_down(const std::vector<ReplicaId
 
 std::vector<ReplicaId> LogChanges::present_voters() const {
   if (in_force().slot != 0) return in_force().list.voters();
-  std::vector<ReplicaId> voters;
-  voters.reserve(environment_.cluster.replicas.size());
-  for (const ReplicaAddress& each : environment_.cluster.replicas) voters.push_back(each.id);
-  return voters;
+  return ids_of(environment_.cluster.replicas);
 }
 
 Status LogChanges::check(const MemberList& next) const {

@@ -32,8 +32,8 @@ bool share_a_port(const ReplicaAddress& a, const ReplicaAddress& b) {
 
 // The member that is to take the place of this one; null if there is none.
 const Member* successor_of(ReplicaId id, const MemberList& list) {
-  const auto found = std::find_if(list.members.begin(), list.members.end(),
-                                  [id](const Member& it) { return it.replaces == id; });
+  const auto found =
+      std::ranges::find_if(list.members, [id](const Member& it) { return it.replaces == id; });
   return id == ReplicaId{} || found == list.members.end() ? nullptr : &*found;
 }
 
@@ -77,8 +77,8 @@ bool is_local(const std::string& host) {
 }  // namespace
 
 bool is_down(ReplicaId id, const std::vector<env::PeerState>& peers) {
-  return std::any_of(peers.begin(), peers.end(),
-                     [id](const env::PeerState& it) { return it.id == id && !it.up; });
+  return std::ranges::any_of(peers,
+                             [id](const env::PeerState& it) { return it.id == id && !it.up; });
 }
 
 Result<bool> add_member(const ReplicaAddress& address, ReplicaId replaces,
@@ -187,13 +187,13 @@ Result<bool> join_member(ReplicaId id, const DiskId& disk, MemberList& list, Rep
     if (id != ReplicaId{}) return member.address.id == id;
     return !member.has_joined() || member.disk == disk;
   };
-  const auto count = std::count_if(list.members.begin(), list.members.end(), is_meant);
+  const auto count = std::ranges::count_if(list.members, is_meant);
   if (count != 1) {
     return Status(StatusCode::kDenied,
                   count == 0 ? "no replica is to join: name its host first, with 'rkv member add'"
                              : "several replicas are to join: say which this is, with --id");
   }
-  Member& member = *std::find_if(list.members.begin(), list.members.end(), is_meant);
+  Member& member = *std::ranges::find_if(list.members, is_meant);
   joined = member.address.id;
   if (disk == DiskId() || member.disk == disk) return false;
   if (member.has_joined()) {

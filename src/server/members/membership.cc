@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -61,16 +62,13 @@ std::vector<Member> replicas_to_meet(const MemberList& newest, const std::vector
   for (const Member& member : others) {
     const auto is_same = [&](const Member& it) { return it.address.id == member.address.id; };
     if (members.size() == kReplicasMax || member.address.host.empty()) continue;
-    if (std::none_of(members.begin(), members.end(), is_same)) members.push_back(member);
+    if (std::ranges::none_of(members, is_same)) members.push_back(member);
   }
   return members;
 }
 
 std::vector<ReplicaAddress> addresses_of(const std::vector<Member>& members) {
-  std::vector<ReplicaAddress> addresses;
-  addresses.reserve(members.size());
-  for (const Member& member : members) addresses.push_back(member.address);
-  return addresses;
+  return members | std::views::transform(&Member::address) | std::ranges::to<std::vector>();
 }
 
 Membership::Membership(const Environment& environment, std::vector<Member> in_force,

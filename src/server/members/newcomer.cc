@@ -82,7 +82,7 @@ ReplicaId Newcomer::choose_member() {
   const Member* const self = list.find(environment_.cluster.self);
   if (self == nullptr) return {};
   std::vector<ReplicaId> voters = list.voters();
-  const bool has_source = std::find(voters.begin(), voters.end(), source_) != voters.end();
+  const bool has_source = std::ranges::contains(voters, source_);
   std::erase_if(voters, [this](ReplicaId id) { return !environment_.peers.is_up(id); });
   if (voters.empty()) return {};
   const TimePoint now = environment_.timers.now();
@@ -90,7 +90,7 @@ ReplicaId Newcomer::choose_member() {
   if (has_source && environment_.peers.is_up(source_)) return source_;
   if (has_source && now < patience_ends_) return {};
   if (voters.size() > 1) std::erase(voters, self->replaces);
-  const auto next = std::upper_bound(voters.begin(), voters.end(), failed_);
+  const auto next = std::ranges::upper_bound(voters, failed_);
   return next == voters.end() ? voters.front() : *next;
 }
 

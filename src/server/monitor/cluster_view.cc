@@ -139,7 +139,7 @@ Voters voters_in(const Cluster& cluster, const std::vector<StatusRow>& rows) {
 }
 
 bool is_being_replaced(const Cluster& cluster, ReplicaId id) {
-  return std::ranges::count(cluster.members.members, id, &Member::replaces) != 0;
+  return std::ranges::contains(cluster.members.members, id, &Member::replaces);
 }
 
 std::string advice_for_down(const Cluster& cluster, const Voters& voters) {

@@ -32,7 +32,7 @@ std::uint64_t quorum_round_trip_ms(const paxos::Paxos& paxos, const peers::Peers
   }
   const std::size_t needed = paxos.quorum().majority();
   if (!paxos.is_voter() || times.size() < needed) return 0;
-  std::sort(times.begin(), times.end());
+  std::ranges::sort(times);
   return static_cast<std::uint64_t>((times[needed - 1] + microseconds(999)).ms());
 }
 

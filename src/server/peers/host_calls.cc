@@ -32,7 +32,7 @@ HostCalls::HostCalls(const std::vector<net::HostPort>& names, rpc::ChannelOption
 
 HostCalls::~HostCalls() { loop_.cancel_timer(timer_); }
 
-bool HostCalls::is_complete() const { return std::ranges::count(is_taken_, false) == 0; }
+bool HostCalls::is_complete() const { return !std::ranges::contains(is_taken_, false); }
 
 // A name with one address of each family is a single host, which may listen at only one of them.
 void HostCalls::take(std::size_t name, const Result<std::vector<net::Address>>& addresses) {

@@ -12,8 +12,8 @@ constexpr Duration kLookUpInterval = seconds(30);
 constexpr Duration kLookUpPause = seconds(1);  // at least, between two look-ups
 
 std::string host_of(const std::vector<ReplicaAddress>& replicas, ReplicaId id) {
-  const auto found = std::find_if(replicas.begin(), replicas.end(),
-                                  [id](const ReplicaAddress& each) { return each.id == id; });
+  const auto found =
+      std::ranges::find_if(replicas, [id](const ReplicaAddress& each) { return each.id == id; });
   return found == replicas.end() ? std::string() : found->host;
 }
 
@@ -42,7 +42,7 @@ MemberAddresses::~MemberAddresses() { loop_.cancel_timer(timer_); }
 
 bool MemberAddresses::admits(const net::Address& address) {
   for (const std::string& host : hosts_) {
-    if (std::ranges::count(addresses_of_host(host), address.host(), &net::Address::host) > 0)
+    if (std::ranges::contains(addresses_of_host(host), address.host(), &net::Address::host))
       return true;
   }
   if (loop_.now() >= looked_up_at_ + kLookUpPause) look_up();

@@ -80,7 +80,8 @@ void ask_members(const Lineage& own, const std::vector<MemberFinding*>& findings
     const ReplicaAddress& at = finding->member;
     channels.push_back(
         std::make_unique<rpc::Channel>(loop, resolver, no_log, at.host, at.client_port, options));
-    channels.back()->call<kv_lineage_args, kv_lineage_result>(kAskLineage, {{1}}, deadline, take);
+    channels.back()->call<kv_lineage_args, kv_lineage_result>(kAskLineage, {{1, {}}}, deadline,
+                                                              take);
   }
   loop.run_until([&unanswered] { return unanswered == 0; }, kNever);
 }

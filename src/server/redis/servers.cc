@@ -27,8 +27,8 @@ void Servers::use(const std::vector<net::HostPort>& addresses) {
   std::vector<std::unique_ptr<Server>> before = std::exchange(servers_, {});
   for (const net::HostPort& address : addresses) {
     const std::string name = net::join_host_port(address.host, address.port);
-    const auto known = std::find_if(before.begin(), before.end(),
-                                    [&](const auto& each) { return each->name() == name; });
+    const auto known =
+        std::ranges::find_if(before, [&](const auto& each) { return each->name() == name; });
     if (known == before.end()) {
       servers_.push_back(
           std::make_unique<Server>(loop_, resolver_, options_, address, [this] { look(); }));
@@ -37,8 +37,7 @@ void Servers::use(const std::vector<net::HostPort>& addresses) {
       before.erase(known);
     }
   }
-  if (std::any_of(before.begin(), before.end(),
-                  [this](const auto& each) { return each.get() == primary_; })) {
+  if (std::ranges::any_of(before, [this](const auto& each) { return each.get() == primary_; })) {
     primary_ = nullptr;
     primary_changed_();
   }
@@ -116,8 +115,8 @@ std::optional<std::uint64_t> Servers::clock_s() const {
 
 bool Servers::is_starting() const {
   if (sentinels_ != nullptr && sentinels_->is_new()) return true;
-  return primary_ == nullptr && std::any_of(servers_.begin(), servers_.end(),
-                                            [](const auto& each) { return each->is_new(); });
+  return primary_ == nullptr &&
+         std::ranges::any_of(servers_, [](const auto& each) { return each->is_new(); });
 }
 
 std::string Servers::problem() const {

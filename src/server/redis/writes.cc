@@ -103,9 +103,9 @@ void Writes::take_results(Server& primary, const Reply& reply) {
       position_ = std::max(position_, batch.results.back().applied.position);
     }
   }
-  const bool has_refused =
-      std::any_of(batch.results.begin(), batch.results.end(),
-                  [](const auto& each) { return each.status.code() == StatusCode::kUnavailable; });
+  const bool has_refused = std::ranges::any_of(batch.results, [](const auto& each) {
+    return each.status.code() == StatusCode::kUnavailable;
+  });
   if (has_refused) primary.look_again();
 }
 

@@ -75,7 +75,7 @@ void Listings::tick(TimePoint now) {
 }
 
 TimePoint Listings::next_tick() const {
-  const auto first = std::min_element(open_.begin(), open_.end(), kEndsSooner);
+  const auto first = std::ranges::min_element(open_, kEndsSooner);
   return first == open_.end() ? kNever : first->second.until;
 }
 

@@ -14,7 +14,7 @@ using Certificate = members::JoinEvidence::Certificate;
 using FoundAddresses = Result<std::vector<net::Address>>;
 
 bool has_socket_address(const std::vector<net::Address>& all, const net::Address& wanted) {
-  return std::ranges::count(all, wanted.to_string(), &net::Address::to_string) > 0;
+  return std::ranges::contains(all, wanted.to_string(), &net::Address::to_string);
 }
 
 // Without a look-up: the peer port keeps the addresses of the members fresh.

@@ -74,7 +74,7 @@ void WaitingService::dispatch(svc_req* request, SVCXPRT* transport) {
     svc_sendreply(transport, rpc::untyped(wire::kPeerNull.decode), &nothing);
     return;
   }
-  if (std::ranges::count(kProcedureNumbers, request->rq_proc) == 0) return svcerr_noproc(transport);
+  if (!std::ranges::contains(kProcedureNumbers, request->rq_proc)) return svcerr_noproc(transport);
   kv_greet_args args{};
   const xdrproc_t routine = rpc::untyped(xdr_kv_greet_args);
   const bool is_greet = request->rq_proc == GREET;

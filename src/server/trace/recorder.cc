@@ -56,7 +56,7 @@ Recorder::Recorder(const Start& start, const Selection& selection, Sink& sink)
 
 bool Recorder::is_busy() const {
   const auto has_write = [](const Exchanges::value_type& each) {
-    return std::ranges::count(each.second.shown, Phrase::Topic::kWrite, &Phrase::topic) > 0;
+    return std::ranges::contains(each.second.shown, Phrase::Topic::kWrite, &Phrase::topic);
   };
   return !syncing_.empty() || !applying_.empty() || std::ranges::any_of(sent_, has_write);
 }

@@ -29,8 +29,8 @@ class PeerCalls {
   virtual std::vector<env::PeerState> states() const = 0;
   bool is_up(ReplicaId peer) const {
     const std::vector<env::PeerState> all = states();
-    return std::any_of(all.begin(), all.end(),
-                       [peer](const env::PeerState& it) { return it.id == peer && it.up; });
+    return std::ranges::any_of(all,
+                               [peer](const env::PeerState& it) { return it.id == peer && it.up; });
   }
 
   // The peer procedures of these names. state_files() ends the calls of an earlier transfer, and

@@ -18,10 +18,7 @@ constexpr std::size_t kWaitingMax = 64;       // calls of others
 
 std::vector<ReplicaId> voters_of(const Cluster& cluster) {
   if (!cluster.members.members.empty()) return cluster.members.voters();
-  std::vector<ReplicaId> all;
-  all.reserve(cluster.replicas.size());
-  for (const ReplicaAddress& each : cluster.replicas) all.push_back(each.id);
-  return all;
+  return ids_of(cluster.replicas);
 }
 
 std::string names_of(const std::vector<ReplicaId>& replicas) {

@@ -23,8 +23,7 @@ bool is_plain(const std::string& name) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
            c == '_' || c == '.';
   };
-  return !name.empty() && name.front() != '.' &&
-         std::all_of(name.begin(), name.end(), is_plain_character);
+  return !name.empty() && name.front() != '.' && std::ranges::all_of(name, is_plain_character);
 }
 
 }  // namespace
@@ -48,9 +47,9 @@ std::vector<env::PeerState> StateFetcher::peers() const {
   std::vector<env::PeerState> all = environment_.peers.states();
   const auto is_wanted = [this](const env::PeerState& peer) {
     const std::vector<ReplicaId>& wanted = environment_.wanted;
-    return std::find(wanted.begin(), wanted.end(), peer.id) != wanted.end();
+    return std::ranges::contains(wanted, peer.id);
   };
-  if (std::any_of(all.begin(), all.end(), is_wanted)) std::erase_if(all, std::not_fn(is_wanted));
+  if (std::ranges::any_of(all, is_wanted)) std::erase_if(all, std::not_fn(is_wanted));
   return all;
 }
 
@@ -67,7 +66,7 @@ ReplicaId StateFetcher::next_source() const {
     if (peer.up && peer.id == leader_) sources.push_back(peer.id);
   }
   if (sources.empty()) return {};
-  const auto last = std::find(sources.begin(), sources.end(), source_);
+  const auto last = std::ranges::find(sources, source_);
   return last == sources.end() || std::next(last) == sources.end() ? sources.front()
                                                                    : *std::next(last);
 }

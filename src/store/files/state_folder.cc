@@ -74,7 +74,7 @@ bool remove_own_in(const std::filesystem::path& folder, std::error_code& error) 
     if (name == "history" || name == "counts") {
       std::filesystem::remove_all(it->path(), error);
     } else if (is_directory(it->symlink_status(error))) {
-      is_empty &= std::ranges::count(kOwnFolders, name) > 0 && remove_own_in(it->path(), error);
+      is_empty &= std::ranges::contains(kOwnFolders, name) && remove_own_in(it->path(), error);
     } else {
       is_empty &= is_own_name(name) && std::filesystem::remove(it->path(), error);
     }

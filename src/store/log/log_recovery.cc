@@ -56,7 +56,7 @@ class Recovery {
       if (const auto segment = parse_segment_name(name)) files_[*segment] = File{};
       if (const auto segment = parse_old_segment_name(name)) result_.old.push_back(*segment);
     }
-    std::sort(result_.old.begin(), result_.old.end());
+    std::ranges::sort(result_.old);
     return {};
   }
 

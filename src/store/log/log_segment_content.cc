@@ -31,7 +31,7 @@ SegmentNumber find_former(const LogIdentity& identity, const SegmentContent& con
 // A header that was not written yet is not damage. The batches show if it should be there.
 void decode_header(const LogIdentity& identity, SegmentContent& content) {
   const std::string_view sector = std::string_view(content.file.bytes).substr(0, kSectorSize);
-  if (std::all_of(sector.begin(), sector.end(), [](char byte) { return byte == '\0'; })) return;
+  if (std::ranges::all_of(sector, [](char byte) { return byte == '\0'; })) return;
   const Result<SegmentHeader> decoded = decode_segment_header(sector);
   const std::string name = segment_name(content.segment);
   if (decoded.status().code() == StatusCode::kUnavailable) {

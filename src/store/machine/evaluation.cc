@@ -81,7 +81,7 @@ class Branch {
   // False if a step is impossible: refusal() has the reason, and nothing is changed.
   bool run(const std::vector<Step>& steps) {
     const std::size_t size_max = bounds_of(is_large_).command_size;
-    has_ranges_ = std::ranges::count(steps, Step::Kind::kDelRange, &Step::kind) > 0;
+    has_ranges_ = std::ranges::contains(steps, Step::Kind::kDelRange, &Step::kind);
     left_.insert(range_.begin(), range_.end());
     for (const Step& step : steps) {
       StepResult result;

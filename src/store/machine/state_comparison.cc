@@ -7,8 +7,7 @@
 namespace rkv::kv {
 
 bool StateComparison::is_wrong(ReplicaId replica) const {
-  return has_majority() &&
-         std::find(different.begin(), different.end(), replica) != different.end();
+  return has_majority() && std::ranges::contains(different, replica);
 }
 
 StateComparison compare_states(const std::vector<ReplicaId>& voters,
@@ -16,9 +15,8 @@ StateComparison compare_states(const std::vector<ReplicaId>& voters,
   std::map<decltype(StateHash::hash), std::vector<ReplicaId>> groups;
   for (const auto& [replica, hash] : hashes) groups[hash].push_back(replica);
   const auto has_majority = [&voters](const std::vector<ReplicaId>& group) {
-    const auto votes = std::count_if(group.begin(), group.end(), [&voters](ReplicaId each) {
-      return std::find(voters.begin(), voters.end(), each) != voters.end();
-    });
+    const auto votes = std::ranges::count_if(
+        group, [&voters](ReplicaId each) { return std::ranges::contains(voters, each); });
     return 2 * static_cast<std::size_t>(votes) > voters.size();
   };
   StateComparison comparison;
@@ -29,7 +27,7 @@ StateComparison compare_states(const std::vector<ReplicaId>& voters,
       comparison.different.insert(comparison.different.end(), group.begin(), group.end());
     }
   }
-  std::sort(comparison.different.begin(), comparison.different.end());
+  std::ranges::sort(comparison.different);
   return comparison;
 }
 

@@ -56,7 +56,7 @@ Store::Wanted wanted_for(const std::vector<Change>& changes, const Store& store)
 // beyond its operand.
 std::size_t needed_size(const Transaction& transaction, const std::string& key, std::size_t size) {
   const auto is_in = [&key](const std::vector<Step>& steps) {
-    return std::ranges::find(steps, key, &Step::key) != steps.end();
+    return std::ranges::contains(steps, key, &Step::key);
   };
   if (size <= thresholds().short_read_bytes || is_in(transaction.then) ||
       is_in(transaction.otherwise)) {

@@ -65,7 +65,7 @@ double share_to_copy(const std::vector<ValueFile>& files, std::uint64_t room,
   const ValueFile all = sum_of(files, 1);
   if (all.garbage * kLivePerGarbageMax <= all.live) return kCopiedShares.back();
   const std::uint64_t oldest_max = room < 2 * file_bytes ? room / 4 : room;
-  return *std::find_if(kCopiedShares.begin(), kCopiedShares.end(), [&](double share) {
+  return *std::ranges::find_if(kCopiedShares, [&](double share) {
     // True for the last share.
     return sum_of(files, share).live <= oldest_max && largest_run(files, share) <= room / 2;
   });

@@ -108,14 +108,12 @@ class Coalescer {
     RocksChanges::LastChanges result;
     result.entries.reserve(entries_.size());
     for (const auto& [key, change] : entries_) result.entries.push_back(change_at(change));
-    std::sort(result.entries.begin(), result.entries.end(),
-              [](const auto& a, const auto& b) { return a.key < b.key; });
+    std::ranges::sort(result.entries, [](const auto& a, const auto& b) { return a.key < b.key; });
     result.replies.reserve(replies_.size());
     for (const auto& [id, last] : replies_) {
       result.replies.push_back(change_of(last.head, last.result));
     }
-    std::sort(result.replies.begin(), result.replies.end(),
-              [](const auto& a, const auto& b) { return a.id < b.id; });
+    std::ranges::sort(result.replies, [](const auto& a, const auto& b) { return a.id < b.id; });
     return result;
   }
 

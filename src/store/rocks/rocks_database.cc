@@ -386,7 +386,7 @@ std::string RocksDatabase::lost_file() {
   for (const std::string& name : needed()) {
     if (name.starts_with("/OPTIONS") || !db_->GetEnv()->FileExists(directory_ + name).IsNotFound())
       continue;
-    if (std::ranges::count(needed(), name) > 0) return name.substr(1);
+    if (std::ranges::contains(needed(), name)) return name.substr(1);
   }
   return {};
 }

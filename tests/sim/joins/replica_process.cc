@@ -30,13 +30,6 @@ std::vector<Member> in_force_at_start(const Directory& directory, const StateIma
   return in_force;
 }
 
-std::vector<ReplicaId> ids_of(const std::vector<ReplicaAddress>& addresses) {
-  std::vector<ReplicaId> ids(addresses.size());
-  std::ranges::transform(addresses, ids.begin(), &ReplicaAddress::id);
-  std::ranges::sort(ids);
-  return ids;
-}
-
 bool overlap(const Addresses& some, const Addresses& others) {
   return std::ranges::find_first_of(some, others) != some.end();
 }

@@ -55,7 +55,8 @@ sanitized || expect_status 0 ./process "$servers"   # a sanitizer has an allocat
 
 if ! with_tls && needs_release 'the programs that tested librkv 0.5.0 compile unchanged'; then
   for name in client features coordination; do
-    git -C "$repository" show "$released_commit:tests/system/clients/library_$name.cc" >"old_$name.cc"
+    git -C "$repository" show "$released_commit:tests/system/clients/library_$name.cc" \
+      >"old_$name.cc"
     compile "${cxx[@]}" -std=c++17 -fsyntax-only -I"${client%/*}" "old_$name.cc" "${flags[@]}"
   done
 fi

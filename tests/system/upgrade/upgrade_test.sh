@@ -2,7 +2,7 @@
 # A cluster of 0.5.0 is upgraded replica by replica under load: paxos loses no operation, and 2pc
 # refuses writes meanwhile but applies none partly. Clients of both releases keep a lease, hold a
 # lock and watch a key all the time. Replicas go back to 0.5.0 until the last one is upgraded, and
-# only then does the level of 0.6.0 follow. The cluster is new, or has the data of the first release.
+# only then does the level of 0.6.0 follow. The cluster is new, or has data of the first release.
 # The released programs are built from the history of the repository (make check does it).
 # timeout: 600
 # shellcheck disable=SC2154 # variables of lib.sh

@@ -33,5 +33,5 @@ env -u MAKEFLAGS -u MFLAGS make -s -C "$source" build/rkvd build/rkv UNITY=1 SAN
   { cat "$source/log"; exit 1; }
 cp "$source"/build/{rkvd,rkv} "$directory"
 # The folder appears whole. Another checkout may have been quicker, or the cache may be read-only.
-{ mkdir -p "$cached.$$" && cp "$directory"/{rkvd,rkv} "$cached.$$" && mv -T "$cached.$$" "$cached"; } ||
-  echo 'build.sh: the programs are not cached' >&2
+{ mkdir -p "$cached.$$" && cp "$directory"/{rkvd,rkv} "$cached.$$" &&
+  mv -T "$cached.$$" "$cached"; } || echo 'build.sh: the programs are not cached' >&2

@@ -63,15 +63,15 @@ class CallsOfSender final : public PeerCalls {
     const auto end = [done = std::make_shared<Done<env::StateFiles>>(std::move(done))](
                          const Result<env::StateFiles>& files) {
       if (!*done) return;
-      std::exchange(
-          *done, nullptr)({files.status(), false, files.ok() ? files.value() : env::StateFiles()});
+      std::exchange(*done,
+                    nullptr)({files.status(), files.ok() ? files.value() : env::StateFiles()});
     };
     timers_.after(kCopyTime, [end] { end(Status::unavailable("no answer in time")); });
     sender_.files(ReplicaId{1}, wanted, end);
   }
   void state_part(const env::StatePartWanted& wanted, Done<env::StatePart> done) override {
     sender_.part(ReplicaId{1}, wanted, [done](const Result<env::StatePart>& part) {
-      done({part.status(), false, part.ok() ? part.value() : env::StatePart()});
+      done({part.status(), part.ok() ? part.value() : env::StatePart()});
     });
   }
   void state_changes(ReplicaId /*to*/, const protocol::ChangesWanted& /*wanted*/,
