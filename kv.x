@@ -2644,7 +2644,7 @@ default:
 
 /*
  * FEATURES (KV_FEATURE_FEATURES): a replica asks each start of a peer for its release. A peer
- * counts as down if its release is before 0.5.0, or if its number is below the level of the cluster.
+ * counts as down if its release is before 0.5.0, or if its number is below the cluster's level.
  *
  * The level says which commands may be in the log: 72 for those of 0.5.0, and from 0.6.0 on the
  * number of the release. KV_COMMAND_LEVEL raises it; src/server/members/PROTOCOL.txt has the rules.

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <deque>
+#include <variant>
 
 #include "client/core/async_client.h"
 #include "etcd/auth/users.h"

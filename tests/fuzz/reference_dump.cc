@@ -43,11 +43,12 @@ std::optional<std::string> plain_from_base64(std::string_view text) {
 }  // namespace
 
 // Equal numbers may differ in their types, and a reader asks for the type. Only simdjson refuses a
-// number beyond 64 bits, and only it takes -0 for 0.
+// number beyond 64 bits, and only it takes -0 for 0. The library ends a text at a NUL.
 bool parses_as_reference(LineParser& parser, std::string_view line) {
   const Result<Json> quick = parser.parse(line);
   const Json slow = parse_json(line, kDumpLineItemsMax);
-  if (!quick.ok()) return !slow.is_object() || quick.status().reason().contains("number");
+  if (!quick.ok())
+    return !slow.is_object() || line.contains('\0') || quick.status().reason().contains("number");
   auto other = slow.begin();
   const auto has_its_type = [&other](const Json& each) {
     return each.type() == (other++)->type() || each == 0;

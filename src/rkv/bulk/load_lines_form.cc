@@ -123,8 +123,10 @@ class LinesForm : public LoadForm {
       if (tab != std::string::npos && tab > 0 && line_[tab - 1] == ':') colons_.add(number_);
     }
     if (tab == std::string::npos && has_controls(line_)) {
-      refuse(fmt::format("line {} has no tab, and bytes that are not text: this is a binary file",
-                         number_));
+      refuse(
+          fmt::format("line {} has no tab, and bytes that are not text: this is a binary file, "
+                      "or UTF-16 without a byte order mark",
+                      number_));
     } else if (tab == std::string::npos) {
       fail(line_.front() == '#' ? "no tab, as in a comment: --comments leaves those out"
                                 : "no tab between a key and a value");
@@ -182,7 +184,9 @@ class LinesForm : public LoadForm {
   bool has_other_backslash_ = false;  // one that get does not print
   Remark quotes_{"with a quote or a blank before the key or the value, which is stored with it"};
   Remark tabs_{"with a third column or a tab at the end, which is stored as a part of the value"};
-  Remark controls_{"with bytes in the key that are not text, as in a binary file"};
+  Remark controls_{
+      "with bytes in the key that are not text, as in a binary file, or in UTF-16 "
+      "without a byte order mark"};
   Remark comments_{"with # before the key, which only --comments takes for a comment"};
   Remark colons_{
       "with a colon after the key, which is stored with it unless --format is properties"};

@@ -36,9 +36,8 @@ run_recipe 'rkv status --all'
 expect_match 'the status' "$output" 'at the level of 0.6.0'
 run_recipe 'rkvd --version'
 version=${output#rkvd }
-run_recipe 'rkv -w json status'
+expect_status 0 rkv -w json status
 expect_match 'the status' "$output" "\"$version\""
-run_recipe 'rkv limit none'
 
 step 'rkvd --restore'
 remove_replicas

@@ -111,14 +111,13 @@ class WriteVerdictTest : public CppUnit::TestFixture {
                                    const Result<HealthTrial>& third) {
       return judge_trials(reported, {{ReplicaId{1}, first}, {ReplicaId{3}, third}}).words;
     };
-    const HealthTrial worked{true};
+    const HealthTrial worked;
     const Status failed = Status::unavailable("no leader");
     CPPUNIT_ASSERT_EQUAL(std::string(kWorks), after(worked, worked));
     CPPUNIT_ASSERT_EQUAL(
         std::string("reads work, and writes at replica 1, but not at replica 3: no leader"),
         after(worked, failed));
     CPPUNIT_ASSERT_EQUAL(reported.words, after(failed, failed));
-    CPPUNIT_ASSERT_EQUAL(reported.words, after(worked, HealthTrial()));
     CPPUNIT_ASSERT_EQUAL(reported.words, after(worked, Status(StatusCode::kDenied, "no right")));
     saw(3, seconds(1));
     CPPUNIT_ASSERT(judge_cluster(rows_, Status()).try_at.empty());

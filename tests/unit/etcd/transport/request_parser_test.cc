@@ -37,7 +37,7 @@ class EtcdRequestParserTest : public CppUnit::TestFixture {
 
   void base64_may_have_line_breaks() {
     CPPUNIT_ASSERT_EQUAL(std::string(R"(key: "abcd" value: "~~~~~~")"),
-                         read<pb::PutRequest>(R"({"key":"YWJj\r\nZA=\n=\n","value":"fn5+fn5-"})"));
+                         read<pb::PutRequest>(R"({"key":"YWJj\r\nZA=\n=\n","value":"fn5-fn5-"})"));
     for (const std::string text : {"Y", "YQ=", "YQ===", "YQ==YQ==", "Y Q==", "=", "\\u0159Q=="}) {
       const std::string said = read<pb::PutRequest>(R"({"key":")" + text + "\"}");
       CPPUNIT_ASSERT_MESSAGE(text + ": " + said, said.starts_with("the JSON is wrong"));

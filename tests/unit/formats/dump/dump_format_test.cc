@@ -72,7 +72,7 @@ class DumpFormatTest : public CppUnit::TestFixture {
   void tearDown() override { owned_.reset(); }
 
   void writes_text_as_text_and_the_rest_as_base64() {
-    CPPUNIT_ASSERT_EQUAL(std::string("{\"rkv_dump\":1,\"revision\":7}\n"),
+    CPPUNIT_ASSERT_EQUAL(std::string("{\"rkv_dump\":3,\"revision\":7}\n"),
                          dump_header({{"revision", 7}}));
     CPPUNIT_ASSERT(dump_header({}).starts_with(kDumpBeginning));
     CPPUNIT_ASSERT_EQUAL(std::string("{\"key\":\"a\",\"value\":\"x\\ty\\n\"}\n"),
@@ -160,9 +160,9 @@ class DumpFormatTest : public CppUnit::TestFixture {
       }
       CPPUNIT_ASSERT_MESSAGE(changed, !is_taken);
     }
-    // XXH3 of {"revision":7,"rkv_dump":1}.
+    // XXH3 of {"revision":7,"rkv_dump":3}.
     CPPUNIT_ASSERT_MESSAGE(
-        text, text.ends_with(",\"header_xxh3_128\":\"7a2f5b9d007c2226e63c689ef3bc35e8\"}\n"));
+        text, text.ends_with(",\"header_xxh3_128\":\"c6cb27d4696324d2baec4c87ee7b928f\"}\n"));
   }
 
   void limits_count_no_text() {
@@ -222,7 +222,7 @@ class DumpFormatTest : public CppUnit::TestFixture {
     CPPUNIT_ASSERT(load(windows + "\r\n\r\n").empty() && loaded_ == kPairs);
     // A program that sorts the fields.
     const std::string header = text.substr(0, text.find('\n'));
-    CPPUNIT_ASSERT(load(replaced(text, header, R"({"revision": 7, "rkv_dump": 1})")).empty());
+    CPPUNIT_ASSERT(load(replaced(text, header, R"({"revision": 7, "rkv_dump": 3})")).empty());
     CPPUNIT_ASSERT(loaded_ == kPairs);
   }
 

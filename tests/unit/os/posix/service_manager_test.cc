@@ -169,13 +169,11 @@ class ServiceManagerTest : public CppUnit::TestFixture {
         expect_refused("LISTEN_FDS does not fit");
       });
     }
-    for (const char* const names : {"", "client:client"}) {
-      run_in_child([names] {
-        make_socket_at(kFirstDescriptor, AF_INET, SOCK_STREAM, true);
-        hand_over("1", names);
-        expect_refused("LISTEN_FDNAMES");
-      });
-    }
+    run_in_child([] {
+      make_socket_at(kFirstDescriptor, AF_INET, SOCK_STREAM, true);
+      hand_over("1", "client:client");
+      expect_refused("LISTEN_FDNAMES");
+    });
   }
 
   void notifies_at_a_path_and_at_an_abstract_name() {

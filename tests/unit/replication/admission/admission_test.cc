@@ -229,13 +229,10 @@ class AdmissionTest : public CppUnit::TestFixture {
   void directories_without_disk_ids_work_together() {
     upgrade(kA);
     upgrade(kB);
-    meet_all();
-    meet_all();
-    CPPUNIT_ASSERT(work_together(kA, kB));
     upgrade(kC);
     meet_all();
     meet_all();
-    CPPUNIT_ASSERT(work_together(kA, kC) && work_together(kB, kC));
+    CPPUNIT_ASSERT(work_together(kA, kB) && work_together(kA, kC) && work_together(kB, kC));
   }
 
   void a_start_waits_for_a_second_a_lease_or_a_connected_peer() {

@@ -219,12 +219,14 @@ class LockTableTest : public CppUnit::TestFixture {
   // But those that hold nothing, and behind a holder that is ending.
   void whatever_comes_nobody_waits_for_an_older_one() {
     Random random(6);
+    int contended_steps = 0;
     for (int i = 0; i < 20'000; ++i) {
       random_step(random, 1 + random.below(1000000000), 3);
       take_woken();
       check_waiters();
+      contended_steps += asked_.size() > 1 ? 1 : 0;
     }
-    CPPUNIT_ASSERT(!asked_.empty());
+    CPPUNIT_ASSERT(contended_steps > 5'000);
   }
 
  private:

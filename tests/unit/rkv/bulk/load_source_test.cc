@@ -110,12 +110,14 @@ class LoadSourceTest : public CppUnit::TestFixture {
   }
 
   void refuses_binary_files() {
-    const std::string why = " has no tab, and bytes that are not text: this is a binary file";
+    const std::string why =
+        " has no tab, and bytes that are not text: this is a binary file, "
+        "or UTF-16 without a byte order mark";
     CPPUNIT_ASSERT_EQUAL("!line 1" + why, loaded_as("\x7f"
                                                     "ELF\2\1\1\0\0\n"s));
     // Also where other lines look well, and from a source that cannot be read twice.
     CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("\x89PNG\t\1\n\x1a\n"));
-    CPPUNIT_ASSERT(loaded_as("a\0\t\0001\0\n\0"s + "b\0\n"s).starts_with("!line 1"));
+    CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("a\0\t\0001\0\n\0"s));
     CPPUNIT_ASSERT(loaded_as("{\n  \"rkv_dump\": 1\n}\n{\n").contains("jq -c"));
   }
 
