@@ -45,13 +45,13 @@ expect_refused 'cut.gz: the compressed data is cut off' cut.gz
 
 step 'binary files'
 printf '\177ELF\2\1\1\n' >program
-expect_refused 'program: line 1 has no tab, and bytes that are not text: this is a binary file' \
-  program
+binary='has no tab, and bytes that are not text: this is a binary file,'
+binary+=' or UTF-16 without a byte order mark'
+expect_refused "program: line 1 $binary" program
 xz_like=$(printf '\\xfd7zXZ\\0\\0\\4\\346\\n')
 # shellcheck disable=SC2059 # the escapes are meant
 printf "a\t1\n$xz_like" >packed.xz
-expect_refused 'packed.xz: line 2 has no tab, and bytes that are not text: this is a binary file' \
-  packed.xz
+expect_refused "packed.xz: line 2 $binary" packed.xz
 expect_status 2 "$RKV" load - <packed.xz
 expect_match 'stdout' "$output" '^loaded 0 keys, 1 error, 0 bytes'
 expect_equal 'the number of keys' "$(keys)" 3000

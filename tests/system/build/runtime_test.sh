@@ -25,5 +25,5 @@ for program in "$BUILD"/{rkv,rkvd,rkv-etcd,failpoints/rkvd} prefix/{bin/rkv,sbin
 done
 
 step 'a program of another compiler loads librkv'
-LD_BIND_NOW=1 LD_PRELOAD="libstdc++.so.6 $PWD/prefix/lib/librkv.so.0" expect_status 0 /bin/true
+LD_BIND_NOW=1 LD_PRELOAD="libstdc++.so.6 $PWD/prefix/lib/librkv.so.1" expect_status 0 /bin/true
 expect_equal 'stderr' "$error" ''

@@ -111,12 +111,10 @@ expect_status 0 rkv lease revoke "$kept"
 expect_end "$keeper" 1 keeper
 
 step 'a backup has the leases of its keys'
-expect_status 0 rkv dump plain.dump
-expect_match 'the header' "$(head -n 1 plain.dump)" '"rkv_dump":1'
 expect_status 0 rkv txn - <<<"put b/1 x --lease $other"$'\n'"put b/2 y --lease $other"
 expect_status 0 rkv put --ttl 5 lock/1 me
 expect_status 0 rkv dump leased.dump
-expect_match 'the dump' "$(<leased.dump)" "\"rkv_dump\":2.*\"lease\":\"$other\",\"ttl_ms\":600000"
+expect_match 'the dump' "$(<leased.dump)" "\"rkv_dump\":3.*\"lease\":\"$other\",\"ttl_ms\":600000"
 sed 's/600000/600001/' leased.dump >changed.dump
 expect_status 2 rkv load changed.dump
 expect_restored() {

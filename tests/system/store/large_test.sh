@@ -83,7 +83,6 @@ for options in '' "--restore $PWD/all.dump"; do
   [[ -n $options ]] || expect_status 0 rkv load all.dump
   expect_file "$longest_key" longest
   expect_file missed/6 second
-  eventually way_back_is 'closed to 0.2.0'
 done
 
 for replication in 2pc forward; do

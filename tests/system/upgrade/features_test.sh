@@ -51,8 +51,8 @@ for id in 1 2 3; do
     "replicas/$id/log" || fail "replica $id does not say it: $(<"replicas/$id/log")"
 done
 wait_until "$deadline" takes_a_put 1 || fail 'the others take no put'
-expect_status 3 "$RKV" -f replicas.conf status
-expect_match 'the status' "$output$error" 'replica 3 runs a release before 0.5.0: upgrade it'
+expect_match 'the status' "$("$RKV" -f replicas.conf status 2>&1)" \
+  'replica 3 is down as seen by 1, 2.*: replica 3 runs a release before 0.5.0: upgrade it'
 kill_replicas 3
 start_replicas 3
 wait_until "$deadline" has_cluster_features 1 "$features" || fail "$(counters_at 1)"

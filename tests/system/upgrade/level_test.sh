@@ -13,6 +13,7 @@ old_rkvd=$released_build/rkvd
 
 start_mixed_cluster() {   # replication
   rm -rf replicas
+  peer_port_of_replica=()
   make_replicas 3 --replication "$1"
   launch 1
   launch 2
