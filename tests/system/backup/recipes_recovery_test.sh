@@ -36,7 +36,7 @@ run_recipe 'rkv status --all'
 expect_match 'the status' "$output" 'at the level of 0.6.0'
 run_recipe 'rkvd --version'
 version=${output#rkvd }
-expect_status 0 rkv -w json status
+run_recipe 'rkv -w json status'
 expect_match 'the status' "$output" "\"$version\""
 
 step 'rkvd --restore'

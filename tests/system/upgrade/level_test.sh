@@ -21,18 +21,18 @@ start_mixed_cluster() {   # replication
   for id in 1 2 3; do eventually is_serving "$id"; done
 }
 
-expect_that_it_is_final() {   # consistency
+expect_that_it_is_final() {   # consistency, the next id
   expect_levels "$level_060"
   expect_status 0 rkv_at 1 --consistency "$1" backup all.dump
   expect_status 0 rkv_at 1 --timeout "$deadline" restore --yes --no-backup all.dump
   eventually takes_a_put 1
   expect_levels "$level_060"
-  name_member 5 1 add
-  timeout "$deadline" "$old_rkvd" --join "${address_of_replica[1]}" --id 5 --data-dir late \
+  name_member "$2" 1 add
+  timeout "$deadline" "$old_rkvd" --join "${address_of_replica[1]}" --id "$2" --data-dir late \
     >late.log 2>&1
   expect_match 'the refusal' "$(<late.log)" 'too old for the cluster: upgrade it first'
   kill_replicas "${!pid_of_replica[@]}"
-  sed -i '/^5 /d' replicas.conf
+  sed -i "/^$2 /d" replicas.conf
   expect_refusal_by "$old_rkvd" 1
   rm -rf all.dump late
 }
@@ -49,7 +49,7 @@ expect_levels "$level_050"
 unset 'pid_of_replica[3]'
 add_member 4 1 replace 3
 sed -i '/^3 /d' replicas.conf
-expect_that_it_is_final linearizable
+expect_that_it_is_final linearizable 5
 
 for replication in paxos 2pc forward; do
   step "$replication: that member is removed"
@@ -59,5 +59,5 @@ for replication in paxos 2pc forward; do
   expect_match 'the status' "$output" 'replicas 1, 2: release 0.6.0, below the level of 0.6.0'
   expect_status 0 rkv_at 1 --timeout "$deadline" member remove 3
   forget_member 3
-  expect_that_it_is_final eventual
+  expect_that_it_is_final eventual 4
 done
