@@ -48,7 +48,14 @@ start_sshd() {   # host number
   wait_until "$deadline" sshd_answers "$1" || fail "the sshd of host $1 does not answer"
 }
 
+# The next command logs in anew.
+log_out() {
+  local number
+  for number in 1 2 3; do ssh -F 'the ssh config' -O exit "$network.$number" 2>/dev/null; done
+}
+
 stop_sshd() {   # host number
+  log_out
   kill "${sshd_process[$1]}"
   wait "${sshd_process[$1]}" 2>/dev/null
 }
@@ -134,6 +141,10 @@ BatchMode yes
 ConnectTimeout 10
 # The default takes a third of a second of processor time for each connection.
 KexAlgorithms curve25519-sha256
+# A login costs more than most commands, so the sessions to a host share a connection.
+ControlMaster auto
+ControlPath $test_directory/master-%h
+ControlPersist yes
 CONF
 for number in 1 2 3; do
   make_host "$number"
@@ -207,6 +218,7 @@ expect_states 3 stopped stopped running
 expect_status 0 kv_r_all start
 
 step 'a host is not who it was'
+log_out
 cp known_hosts kept
 sed "s|^\(\[$network.2\]:$ssh_port\) .*|\1 $(<host-key-1.pub)|" kept >known_hosts
 expect_states 1 running unreachable running
@@ -224,8 +236,8 @@ remote_start() {
 }
 no_remote_start() { ! remote_start; }
 expect_status 0 kv_r_all pause 1
-start_process waiting.log env KV_R_TIMEOUT=1000 bash "$repository/scripts/kv_r.sh" \
-  -f replicas.conf -d "$state" --ssh start
+start_process waiting.log env KV_R_TIMEOUT=1000 KV_R_SSH_COMMAND="$KV_R_SSH_COMMAND -S none" \
+  bash "$repository/scripts/kv_r.sh" -f replicas.conf -d "$state" --ssh start
 wait_until "$deadline" remote_start || fail 'start is not under way on host 1'
 kill -TERM "$pid"
 wait_for_end "$pid"

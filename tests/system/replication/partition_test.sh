@@ -133,12 +133,13 @@ one_serves() {   # id...
 
 # A read or a write after the lease must be over ends soon, without success and with a reason. Only
 # the outcome of a write may be unknown: if its replica has sent it to a leader and hears no answer.
-# rkv then repeats the write until its time is over.
+# rkv then repeats the write until its time is over. That time is twice the limit of a refusal.
 refuses() {   # id, microseconds since 1970 of the cut, command...
   local what=$3 status took reason started
   while :; do
     started=${EPOCHREALTIME/./}
-    reason=$("$RKV" -s "${address_of_replica[$1]}" --timeout 20 "${@:3}" 2>&1 >/dev/null)
+    reason=$("$RKV" -s "${address_of_replica[$1]}" --timeout $((2 * refusal_ms / 1000)) \
+      "${@:3}" 2>&1 >/dev/null)
     status=$?
     ((status < 2 && started < $2 + lease_ms * 1000)) || break
   done

@@ -16,6 +16,7 @@ from undo_harness import Case
 PREFIXES = 'm/a/', 'm/a/1', 'm/b/', 'm/c/'
 KEYS = [f'm/{folder}/{number}' for folder in 'abc' for number in range(40)]
 VALUES = '', 'x', 'y', 'x' * 2000, 'y' * 2000
+WRITES_MAX = 200  # of a writer beside one undo. By then it has changed each key, or nearly so
 
 
 def draw_step(dice):
@@ -119,7 +120,7 @@ class RandomSpans(Case):
             undone = pool.submit(self.undo, dice.choice(replicas), f'{first}..{last}',
                                  *(f'--prefix={each}' for each in prefixes))
             writers = [pool.submit(write_some, each, random.Random(dice.random()),
-                                   lambda _: not undone.done())
+                                   lambda made: len(made) < WRITES_MAX and not undone.done())
                        for each in replicas[:dice.randrange(3)]]
         foreign = set().union(*(each.result() for each in writers))
         model.follow(replicas[0])
