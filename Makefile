@@ -81,11 +81,11 @@ INCLUDE := -iquote src -iquote tests -isystem $(GEN) -isystem $(TIRPC_INCLUDE)
 # A unit with several sources includes them: none is the main file, and their names are neighbours.
 WARN += $(if $(IN_UNITS),$(call gcc_only,-Wno-subobject-linkage) -Wno-shadow)
 # With ccache, all checkouts share their objects. So an object must not name its checkout, nor a
-# precompiled header the times of its files. ccache takes such a header only with this sloppiness;
-# no source uses __DATE__ or __TIME__, and the files that are new are those that make has written.
+# precompiled header the times of its files. ccache takes such a header only with this sloppiness.
+# No source uses __DATE__ or __TIME__.
 CCACHE := $(shell command -v ccache)
 export CCACHE_DEPEND := 1
-export CCACHE_SLOPPINESS := pch_defines,time_macros,include_file_mtime,include_file_ctime
+export CCACHE_SLOPPINESS := pch_defines,time_macros
 SHAREABLE := $(if $(CCACHE),-fdebug-prefix-map="$$PWD"=. \
                             $(if $(IS_CLANG),-Xclang -fno-pch-timestamp))
 COMPILE_CXX = $(CCACHE) $(CXX) $(TOOLCHAIN) -std=c++23 $(WARN) $(INCLUDE) $(SANITIZE) $(PIC) \

@@ -53,7 +53,7 @@ std::optional<members::MemberBehind> LevelKeeper::member_behind() const {
 
 void LevelKeeper::mark_directory(Level level, std::function<void()> done) {
   datadir::Identity identity = parts_.data.files.identity();
-  if (level == kLevel060 && identity.level < level) {
+  if (level == kLevel060 && identity.level < level && parts_.manager.store().applied() != 0) {
     parts_.logger.info("all members run 0.6.0: release 0.5.0 cannot open this directory any more");
   }
   identity.level = std::max(identity.level, level);
