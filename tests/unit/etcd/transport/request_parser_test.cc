@@ -40,7 +40,7 @@ class EtcdRequestParserTest : public CppUnit::TestFixture {
                          read<pb::PutRequest>(R"({"key":"YWJj\r\nZA=\n=\n","value":"fn5-fn5-"})"));
     for (const std::string text : {"Y", "YQ=", "YQ===", "YQ==YQ==", "Y Q==", "=", "\\u0159Q=="}) {
       const std::string said = read<pb::PutRequest>(R"({"key":")" + text + "\"}");
-      CPPUNIT_ASSERT_MESSAGE(text + ": " + said, said.starts_with("the JSON is wrong"));
+      CPPUNIT_ASSERT_MESSAGE(said, said.starts_with("the JSON is wrong"));
     }
   }
 

@@ -117,7 +117,7 @@ class LoadSourceTest : public CppUnit::TestFixture {
                                                     "ELF\2\1\1\0\0\n"s));
     // Also where other lines look well, and from a source that cannot be read twice.
     CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("\x89PNG\t\1\n\x1a\n"));
-    CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("a\0\t\0001\0\n\0"s));
+    CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("a\0\t\0001\0\n\0"s + "b\0\n"s));
     CPPUNIT_ASSERT(loaded_as("{\n  \"rkv_dump\": 1\n}\n{\n").contains("jq -c"));
   }
 
