@@ -347,21 +347,18 @@ void Peers::set_down(Peer& peer, const std::string& reason, bool is_passing) {
 
 void Peers::send(ReplicaId to, std::shared_ptr<const protocol::Message> message, Done done) {
   last_id_ = 0;
-  const auto found = peers_.find(to);
-  if (found == peers_.end()) {
-    loop_.post([done = std::move(done)] {
-      done.failed(env::SendFailure::kNotDelivered, "it is not a member");
+  const auto drop = [this, &done](std::string reason) {
+    loop_.post([done = std::move(done), reason = std::move(reason)] {
+      done.failed(env::SendFailure::kNotDelivered, reason);
     });
-    return;
-  }
+  };
+  const auto found = peers_.find(to);
+  if (found == peers_.end()) return drop("it is not a member");
   Peer& peer = found->second;
   RKV_CHECK(peer.channel != nullptr, "messages are sent after start()");
-  if (RKV_FAILPOINT_FAILS(peers_before_send)) {
-    loop_.post([done = std::move(done)] {
-      done.failed(env::SendFailure::kNotDelivered, "a failpoint has dropped it");
-    });
-    return;
-  }
+  // Protocols also try peers that are down, and this one would answer and vote.
+  if (peer.release.value_or(release_min_) < release_min_) return drop(too_old(to, *peer.release));
+  if (RKV_FAILPOINT_FAILS(peers_before_send)) return drop("a failpoint has dropped it");
   const auto phase = static_cast<std::uint32_t>(message->tag());
   const bool is_decision = phase == KV_PHASE_TXN_DECIDE;
   if (is_decision) RKV_FAILPOINT(peers_before_decision);

@@ -51,6 +51,10 @@ for id in 1 2 3; do
     "replicas/$id/log" || fail "replica $id does not say it: $(<"replicas/$id/log")"
 done
 wait_until "$deadline" takes_a_put 1 || fail 'the others take no put'
+pause_replica 2
+! rkv_at 1 --timeout 2 put voted by-3 >/dev/null 2>&1 || fail 'replica 3 has made a majority'
+resume_replica 2
+wait_until "$deadline" takes_a_put 1 || fail 'the others take no put'
 expect_match 'the status' "$("$RKV" -f replicas.conf status 2>&1)" \
   'replica 3 is down as seen by 1, 2.*: replica 3 runs a release before 0.5.0: upgrade it'
 kill_replicas 3
