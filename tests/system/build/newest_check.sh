@@ -18,13 +18,13 @@ install_libraries() {
   rm -rf $build
   create "$prefix" gxx fmt libboost-devel libprotobuf rocksdb pkg-config libtirpc libhiredis \
     libedit libjemalloc nlohmann_json tsl_robin_map xxhash zlib openssl libnghttp2 libxcrypt \
-    simdjson isa-l
-  # spdlog is installed apart, because its package would hold fmt back. The libraries that
-  # conda-forge lacks are Debian's.
+    simdjson isa-l libsystemd0
+  # spdlog is installed apart, because its package would hold fmt back. The libraries and
+  # headers that conda-forge lacks are Debian's.
   create "$extra" --no-deps spdlog
   cp -r /usr/include/{csv.h,protozero,systemd} "$extra/include"
   cp -P "$(gcc -print-file-name=libcsv.so)"* "$extra/lib"
-  ln -s "$(gcc -print-file-name=libsystemd.so)" "$extra/lib"
+  ln -s "$prefix/lib/libsystemd.so.0" "$extra/lib/libsystemd.so"
   touch $build/installed
 }
 
