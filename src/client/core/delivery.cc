@@ -146,6 +146,17 @@ bool Delivery::is_too_late(const Operation& operation) const {
                                              (operation.deadline - operation.begun) * 3 / 4);
 }
 
+// True if the deadline has ended a retry before its server had time to answer. The earlier reasons
+// then say more than this copy can. A copy that may have changed something always counts.
+bool Delivery::is_cut_short(const OpenCopy& copy, const rpc::CallOutcome& outcome) const {
+  const Operation& operation = *copy.operation;
+  const bool is_retry = !operation.reasons.empty() && (operation.rounds > 0 || operation.was_busy);
+  const bool is_in_doubt =
+      operation.can_end_in_doubt() && outcome.kind == rpc::CallOutcome::Kind::kUnknown;
+  return is_retry && !outcome.answered() && !is_in_doubt && timers_.now() >= operation.deadline &&
+         operation.deadline - copy.opened_at < operation.options.patience;
+}
+
 // True if the retry of a busy write must wait. A retry that may go is taken from the budget.
 bool Delivery::awaits_budget(const Operation& operation) {
   return operation.effect == Effect::kWrites && operation.was_busy && !is_too_late(operation) &&
@@ -285,6 +296,7 @@ void Delivery::withdraw_all(Operation& operation) {
     rpc::CallOutcome outcome = withdraw(*copy);
     if (logs_tries()) log_try(*copy, outcome);
     close_copy(*copy);
+    if (is_cut_short(*copy, outcome)) continue;
     operation.may_have_run |=
         operation.can_end_in_doubt() && outcome.kind == rpc::CallOutcome::Kind::kUnknown;
     std::erase_if(operation.reasons, [&](const auto& each) { return each.server == copy->server; });

@@ -86,6 +86,7 @@ class Delivery {
   bool is_hopeless(Operation& operation, bool has_tried_all) const;
   bool would_end_in_doubt(const Operation& operation) const;
   bool is_too_late(const Operation& operation) const;
+  bool is_cut_short(const OpenCopy& copy, const rpc::CallOutcome& outcome) const;
   bool awaits_budget(const Operation& operation);
   std::optional<ServerPool::Index> choose_server(Operation& operation);
   void open_copy(Operation& operation, ServerPool::Index server);

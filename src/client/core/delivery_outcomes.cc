@@ -61,7 +61,7 @@ void Delivery::judge_answer(OpenCopy& of_read, const Operation::Answer& answer) 
 
 void Delivery::distrusted(OpenCopy& copy, const rpc::CallOutcome& outcome) {
   Operation& operation = *copy.operation;
-  if (!is_closing_ && pool_->guard().is_torn() &&
+  if (!is_closing_ && pool_->guard().is_torn() && !is_cut_short(copy, outcome) &&
       pool_->guard().cluster(copy.server) != ClusterId()) {
     // Each other server would be refused for the same reason.
     operation.reasons.clear();
@@ -84,6 +84,7 @@ void Delivery::copy_ended(OpenCopy& copy, const rpc::CallOutcome& outcome,
     return;
   }
   if (operation.is_canceled) return send(operation);
+  if (is_cut_short(copy, outcome)) return give_up(operation);
   if (operation.effect == Effect::kWrites && outcome.error.re_status == RPC_TIMEDOUT)
     budgets_[budget_index(operation)].timed_out(timers_.now() - copy.opened_at);
   if (operation.is_repeatable_change) {

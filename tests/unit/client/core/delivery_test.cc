@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "client/core/procedures.h"
@@ -36,6 +37,7 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
   CPPUNIT_TEST(an_expired_write_needs_a_new_id_unless_a_copy_may_have_run);
   CPPUNIT_TEST(an_expired_write_over_udp_has_ended);
   CPPUNIT_TEST(does_not_retry_a_refused_change_just_before_its_deadline);
+  CPPUNIT_TEST(a_retry_that_the_deadline_cuts_short_keeps_the_earlier_reason);
   CPPUNIT_TEST_SUITE_END();
 
  public:
@@ -141,6 +143,28 @@ class DeliveryTest : public CppUnit::TestFixture, private Delivery::Listener {
       CPPUNIT_ASSERT(operation->tried.empty());
     }
     CPPUNIT_ASSERT(events_ == (std::vector<std::string>{"gave up", "gave up"}));
+  }
+
+  void a_retry_that_the_deadline_cuts_short_keeps_the_earlier_reason() {
+    ids_.open({1, true});
+    Delivery delivery(environment_, over_tcp({first_.address()}), options(), ids_, *this);
+    const auto reason_after = [&](Effect effect, CallKind last) {
+      FakeOperation operation(effect);
+      send(delivery, operation);
+      operation.answer({StatusCode::kBusy, "there is no leader"});
+      loop_.run_until([&] { return operation.sent().size() == 2; }, kNever);
+      operation.deadline = operation.copies.at(0)->opened_at;
+      operation.fail(last);
+      loop_.run_until([&] { return !events_.empty(); }, kNever);
+      CPPUNIT_ASSERT(std::exchange(events_, {}) == std::vector<std::string>{"gave up"});
+      CPPUNIT_ASSERT_EQUAL(std::size_t{1}, operation.reasons.size());
+      return operation.reasons[0].text;
+    };
+    const std::string earlier = "there is no leader";
+    CPPUNIT_ASSERT_EQUAL(earlier, reason_after(Effect::kReads, CallKind::kUnknown));
+    CPPUNIT_ASSERT_EQUAL(earlier, reason_after(Effect::kWrites, CallKind::kNotSent));
+    // This copy makes the outcome unknown, and the message must say why.
+    CPPUNIT_ASSERT(reason_after(Effect::kWrites, CallKind::kUnknown) != earlier);
   }
 
  private:
