@@ -107,6 +107,11 @@ class LinesForm : public LoadForm {
            StatusCode::kOverLimit);
   }
 
+  void refuse_binary(std::string_view sign) {
+    refuse(fmt::format("line {} has {}: this is a binary file, or UTF-16 without a byte order mark",
+                       number_, sign));
+  }
+
   void refuse(std::string why, StatusCode code = StatusCode::kInvalid) {
     is_refused_ = true;
     sink_.fail({}, {code, std::move(why)});
@@ -123,10 +128,7 @@ class LinesForm : public LoadForm {
       if (tab != std::string::npos && tab > 0 && line_[tab - 1] == ':') colons_.add(number_);
     }
     if (tab == std::string::npos && has_controls(line_)) {
-      refuse(
-          fmt::format("line {} has no tab, and bytes that are not text: this is a binary file, "
-                      "or UTF-16 without a byte order mark",
-                      number_));
+      refuse_binary("no tab, and bytes that are not text");
     } else if (tab == std::string::npos) {
       fail(line_.front() == '#' ? "no tab, as in a comment: --comments leaves those out"
                                 : "no tab between a key and a value");
@@ -142,6 +144,8 @@ class LinesForm : public LoadForm {
       const std::string_view key = std::string_view(line_).substr(0, tab);
       std::string_view value = std::string_view(line_).substr(tab + 1);
       if (rules_.comments) value = without_blanks(value);
+      if (guesses() && is_first_entry_ && key.ends_with('\0') && value.contains('\0'))
+        return refuse_binary("NUL bytes before and after its tab");
       look_for_other_forms(key, value);
       sink_.put(std::string(key), std::string(value));
     }

@@ -180,6 +180,7 @@ class LoadFormatsTest : public CppUnit::TestFixture {
     expect_refused("f", R"({"key1":"a"})", "--format json");
     expect_refused("f", "# mine\n[\n]", "JSON after a comment");
     expect_refused("f", "PK\x03\x04\t1\n", "zip");
+    expect_refused("f", "\0a\0\t\0b\0\n"sv, "UTF-16");
     rules_.comments = true;
     expect_refused("f", "# settings\nhost = db1\n", "--format env");
     expect_refused("f", "a 1\nNAME=My App\n", "--format env");

@@ -117,7 +117,10 @@ class LoadSourceTest : public CppUnit::TestFixture {
                                                     "ELF\2\1\1\0\0\n"s));
     // Also where other lines look well, and from a source that cannot be read twice.
     CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("\x89PNG\t\1\n\x1a\n"));
-    CPPUNIT_ASSERT_EQUAL("!line 2" + why, loaded_as("a\0\t\0001\0\n\0"s + "b\0\n"s));
+    // UTF-16 without a mark stores no key, in either byte order. Other NUL bytes are data.
+    for (const std::string& text : {"a\0\t\0b\0\n\0"s, "\0a\0\t\0b\0\n"s, "\0a\0\tN-\0\n"s})
+      CPPUNIT_ASSERT(loaded_as(text).starts_with("!line 1 has NUL bytes before and after its tab"));
+    CPPUNIT_ASSERT_EQUAL("k\0y=\0;z\0=\0;"s, loaded_as("k\0y\t\0\nz\0\t\0\n"s));
     CPPUNIT_ASSERT(loaded_as("{\n  \"rkv_dump\": 1\n}\n{\n").contains("jq -c"));
   }
 
