@@ -24,7 +24,8 @@ class PaxosInvariants final : public Invariants {
         messages(votes, std::move(facts.incarnation_of), violation),
         states(replicas, votes, facts.sessions, violation),
         leases(replicas, violation),
-        roles(violation) {}
+        roles(violation),
+        violation_(violation) {}
 
   void sending(ReplicaId from, ReplicaId to, const protocol::Message& message) override {
     messages.sending(from, to, message);
@@ -107,6 +108,11 @@ class PaxosInvariants final : public Invariants {
   States states;
   Leases leases;
   Roles roles;
+
+ private:
+  void check_proposal(ReplicaId leader, const paxos::Accept& accept);
+
+  Violation& violation_;
 };
 
 }  // namespace rkv::sim

@@ -68,6 +68,8 @@ class States {
   // A client learns that its write has not been applied and never will be.
   void refused(const OperationId& operation);
 
+  Position applied_by(ReplicaId replica) const { return applied_[replica.value - 1]; }
+
   // ---- The model ----
 
   // The last position that any replica has applied, and every key that has existed until then.

@@ -43,6 +43,7 @@ class InvariantsTest : public CppUnit::TestFixture {
   CPPUNIT_TEST(two_values_at_one_ballot);
   CPPUNIT_TEST(a_leader_proposes_over_what_is_chosen);
   CPPUNIT_TEST(a_leader_proposes_though_a_lower_ballot_may_win);
+  CPPUNIT_TEST(a_leader_proposes_before_it_has_learned);
   CPPUNIT_TEST(a_promise_falls);
   CPPUNIT_TEST(a_promise_is_gone_after_a_restart);
   CPPUNIT_TEST(a_vote_is_gone_after_a_restart);
@@ -132,6 +133,17 @@ class InvariantsTest : public CppUnit::TestFixture {
     hard_state(kThree, kHigh);  // two can still vote at the low one
     votes().proposed(1, kHigh, 8);
     expect("no lower ballot can choose another value");
+  }
+
+  void a_leader_proposes_before_it_has_learned() {
+    const auto send = [this](const paxos::AcceptFields& accept) {
+      all_->decides(kOne, protocol::Send{kTwo, 1, message<paxos::Accept>(accept), 0}, TimePoint{});
+    };
+    send({kLow, 1, {value_of(put(1, "a"))}, 0});
+    send({kLow, 2, {}, 1});  // a heartbeat
+    CPPUNIT_ASSERT(!violation_.found());
+    send({kLow, 2, {value_of(put(2, "b"))}, 1});
+    expect("a leader learns before it proposes");
   }
 
   void a_promise_falls() {
