@@ -28,8 +28,9 @@ void DeferringStore::load(Wanted wanted, std::move_only_function<void()> done) {
 }
 
 void DeferringStore::scan(const kv::Scan& scan, ScanDone done) {
-  MemoryStore::scan(scan, [this, done = std::move(done)](kv::ScanPage&& read) {
-    pending_.emplace_back([page = std::move(read), done]() mutable { done(std::move(page)); });
+  MemoryStore::scan(scan, [this, done = std::move(done)](kv::ScanPage&& read) mutable {
+    pending_.emplace_back(
+        [page = std::move(read), done = std::move(done)]() mutable { done(std::move(page)); });
   });
 }
 

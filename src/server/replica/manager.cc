@@ -190,11 +190,10 @@ void Manager::read(std::shared_ptr<const kv::Transaction> transaction,
   reads_.wait(options, [this, transaction = std::move(transaction), options,
                         done = std::move(done)](const Status& status) mutable {
     if (!status.ok()) return done(status, {});
-    auto shared = std::make_shared<TransactionDone>(std::move(done));
     state_machine_.read(
         std::move(transaction),
-        [shared](const kv::Applied& applied) { (*shared)(Status(), applied); }, options.is_large,
-        options.caller);
+        [done = std::move(done)](const kv::Applied& applied) mutable { done(Status(), applied); },
+        options.is_large, options.caller);
   });
 }
 

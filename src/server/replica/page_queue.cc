@@ -60,29 +60,30 @@ void PageQueue::read(Page&& page, Lane& lane) {
   ++lane.under_way;
   const kv::Scan scan = std::move(page.scan);
   const bool pins = page.pins;
-  auto shared = std::make_shared<Done>(std::move(page.done));
-  state_machine_.scan(scan, pins, [this, &lane, scan, pins, shared](kv::ScanPage&& read) {
-    Status status = pins ? was_read(scan, read) : Status();
-    if (read.gone && scan.as_of > read.present) {
-      status =
-          Status::invalid("revision " + std::to_string(scan.as_of) +
-                          " is in the future: the cluster is at " + std::to_string(read.present));
-    } else if (read.gone && scan.as_of != 0) {
-      status = history_is_gone(scan.as_of, store_.coordination(), scan.reads_compacted);
-    } else if (read.gone) {
-      status = {StatusCode::kRevisionGone,
-                "the state of revision " + std::to_string(scan.at) +
-                    " is not kept at this replica any more; list again from the beginning"};
-    }
-    // Any write may have removed a key that is missing from the page.
-    gate_.run_after(
-        waits_for_disk_ ? read.position : 0,
-        [this, &lane, shared, status = std::move(status), read = std::move(read)]() mutable {
-          if (!lane.pages.empty()) queue_.want_turn();
-          --lane.under_way;
-          (*shared)(status, std::move(read));
-        });
-  });
+  state_machine_.scan(
+      scan, pins,
+      [this, &lane, scan, pins, done = std::move(page.done)](kv::ScanPage&& read) mutable {
+        Status status = pins ? was_read(scan, read) : Status();
+        if (read.gone && scan.as_of > read.present) {
+          status = Status::invalid("revision " + std::to_string(scan.as_of) +
+                                   " is in the future: the cluster is at " +
+                                   std::to_string(read.present));
+        } else if (read.gone && scan.as_of != 0) {
+          status = history_is_gone(scan.as_of, store_.coordination(), scan.reads_compacted);
+        } else if (read.gone) {
+          status = {StatusCode::kRevisionGone,
+                    "the state of revision " + std::to_string(scan.at) +
+                        " is not kept at this replica any more; list again from the beginning"};
+        }
+        // Any write may have removed a key that is missing from the page.
+        gate_.run_after(waits_for_disk_ ? read.position : 0,
+                        [this, &lane, done = std::move(done), status = std::move(status),
+                         read = std::move(read)]() mutable {
+                          if (!lane.pages.empty()) queue_.want_turn();
+                          --lane.under_way;
+                          done(status, std::move(read));
+                        });
+      });
 }
 
 // If a page is gone, the listing ends by its time.

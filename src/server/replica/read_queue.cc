@@ -145,11 +145,11 @@ void ReadQueue::run(Read&& read, const Status& status) {
   } else if (!status.ok()) {
     read.done(status, nullptr, 0);
   } else {
-    // The store may answer later and copies its callback, but `done` can only be moved.
-    auto done = std::make_shared<Done>(std::move(read.done));
     state_machine_.read(
         read.key,
-        [this, done](const kv::Entry* entry, Position at) { finish(std::move(*done), entry, at); },
+        [this, done = std::move(read.done)](const kv::Entry* entry, Position at) mutable {
+          finish(std::move(done), entry, at);
+        },
         read.caller);
   }
 }

@@ -270,7 +270,7 @@ void CachedStore::begin_pages(Lane& lane) {
   }
 }
 
-void CachedStore::end_page(const WaitingPage& waiting, ScanPage page) const {
+void CachedStore::end_page(WaitingPage& waiting, ScanPage page) const {
   if (waiting.scan.as_of != 0) {
     page.present = applied();
     page.oldest = std::max(coordination_.oldest(waiting.scan.reads_compacted),

@@ -150,7 +150,7 @@ class CachedStore : public Store {
   PageRequest request_for(const Scan& scan);
   void read_from_disk(WaitingPage waiting);
   void begin_pages(Lane& lane);
-  void end_page(const WaitingPage& waiting, ScanPage page) const;
+  void end_page(WaitingPage& waiting, ScanPage page) const;
   void note_gaps(const std::vector<Range>& gaps, Position at);
   void note_search(const Scan& scan, const ScanPage& page);
   void end_search();

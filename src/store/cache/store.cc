@@ -6,10 +6,12 @@ void Store::get(std::string_view key, GetDone done, CallerProbe caller) {
   const Found found = find(key);
   if (found.is_whole()) return answer(found, done);
   load({{std::string(key)}, 1, false, caller},
-       [this, key = std::string(key), done = std::move(done)] { answer(find(key), done); });
+       [this, key = std::string(key), done = std::move(done)]() mutable {
+         answer(find(key), done);
+       });
 }
 
-void Store::answer(const Found& found, const GetDone& done) {
+void Store::answer(const Found& found, GetDone& done) {
   if (!found.entry) return done(nullptr);
   Entry entry = std::move(spare_entry_);
   entry.value = found.entry->value;

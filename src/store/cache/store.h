@@ -74,7 +74,7 @@ class Store {
 
   // Reads a key as it is when `done` runs. `entry` is null if there is no such key; it is valid
   // during the callback only.
-  using GetDone = std::function<void(const Entry* entry)>;
+  using GetDone = std::move_only_function<void(const Entry* entry)>;
   void get(std::string_view key, GetDone done, CallerProbe caller = {});
   // The bytes of a key's value, for an estimate of costs; 0 if it is not known.
   std::size_t value_size(std::string_view key) const {
@@ -84,7 +84,7 @@ class Store {
 
   // Reads a page of a range: of a state that pin() has kept, of one in the history, or of the
   // present one at some moment before `done` runs. The caller must limit the pages under way.
-  using ScanDone = std::function<void(ScanPage&& page)>;
+  using ScanDone = std::move_only_function<void(ScanPage&& page)>;
   virtual void scan(const Scan& scan, ScanDone done) = 0;
   virtual PageLane lane_of(const Scan& scan) const = 0;
   // Keeps the state at applied(), which is returned, for later scans. It is kept until unpin() has
@@ -169,7 +169,7 @@ class Store {
   virtual std::uint64_t bytes() const = 0;
 
  private:
-  void answer(const Found& found, const GetDone& done);
+  void answer(const Found& found, GetDone& done);
 
   Entry spare_entry_;  // whose memory get() uses again
 };

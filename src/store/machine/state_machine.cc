@@ -256,7 +256,8 @@ void StateMachine::read(std::shared_ptr<const Transaction> transaction, ApplyDon
   auto task = [this, transaction = std::move(transaction), passed = last_position_, is_large,
                caller, done = std::move(done)]() mutable {
     gather(transaction, false, caller,
-           [this, transaction, passed, is_large, done = std::move(done)](const ReadSet& read_set) {
+           [this, transaction, passed, is_large,
+            done = std::move(done)](const ReadSet& read_set) mutable {
              const Position position = std::max(passed, store_.applied());
              done(evaluate(*transaction, read_set, position, {}, is_large).applied);
            });
@@ -275,7 +276,7 @@ void StateMachine::scan(Scan scan, bool pins, Store::ScanDone done) {
     const Position pinned = may_pin ? store_.pin() : 0;
     if (may_pin) scan.at = pinned;
     store_.scan(scan, [this, alive = std::weak_ptr<bool>(alive_), may_pin, pinned,
-                       done = std::move(done)](ScanPage&& page) {
+                       done = std::move(done)](ScanPage&& page) mutable {
       if (alive.expired()) return;
       if (may_pin && !page.more) store_.unpin(pinned);
       done(std::move(page));
@@ -294,7 +295,7 @@ void StateMachine::read_now(std::string_view key, Position passed, ReadDone done
   store_.get(
       key,
       [this, alive = std::weak_ptr<bool>(alive_), passed,
-       done = std::move(done)](const Entry* entry) {
+       done = std::move(done)](const Entry* entry) mutable {
         if (alive.expired()) return;
         if (entry != nullptr) costs_.work += entry->value.size();
         done(entry, std::max(passed, store_.applied()));
@@ -483,14 +484,14 @@ bool StateMachine::has_session(const Command& command) const {
 }
 
 void StateMachine::finish_known(const Applied& known) {
-  const Waiting first = std::move(waiting_.front());
+  Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
   store(first.position, {}, {});
   if (first.apply_done) first.apply_done(known);
 }
 
 void StateMachine::finish_epoch() {
-  const Waiting first = std::move(waiting_.front());
+  Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
   store(first.position, {}, sessions_.begin_epoch(first.command.epoch));
   if (first.apply_done) first.apply_done({Applied::Outcome::kApplied, 0, first.position});
@@ -499,7 +500,7 @@ void StateMachine::finish_epoch() {
 // A list is void if it changes another one than the present list. Paxos has the same rule, because
 // the list decides whose votes count from the next slot on.
 void StateMachine::finish_members() {
-  const Waiting first = std::move(waiting_.front());
+  Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
   Applied applied{Applied::Outcome::kApplied, 0, first.position};
   OtherChanges others;
@@ -550,7 +551,7 @@ void StateMachine::finish_when_loaded(Applied applied, std::vector<Change> chang
 }
 
 void StateMachine::finish(Applied applied, std::vector<Change> changes, OtherChanges others) {
-  const Waiting first = std::move(waiting_.front());
+  Waiting first = std::move(waiting_.front());
   waiting_.pop_front();
   if (auto refusal = refusal_by_size(store_, first.position, changes, others.leases)) {
     applied = std::move(*refusal);

@@ -49,7 +49,7 @@ class StateMachine {
   StateMachine(const StateMachine&) = delete;
   StateMachine& operator=(const StateMachine&) = delete;
 
-  using ApplyDone = std::function<void(const Applied& applied)>;
+  using ApplyDone = std::move_only_function<void(const Applied& applied)>;
   // Applies a command at a position, which must be the last one plus 1. `done` runs when the change
   // is in the store (not yet durable), possibly before this returns. It may be empty. `size`: the
   // bytes of the encoded command, for waiting_bytes().
@@ -103,7 +103,7 @@ class StateMachine {
   // A read of named keys passes the waiting commands if none of them can change those keys. Its
   // position is then that of the last command that it has passed. If the caller leaves while a read
   // waits for the disk, `done` may be dropped.
-  using ReadDone = std::function<void(const Entry* entry, Position position)>;
+  using ReadDone = std::move_only_function<void(const Entry* entry, Position position)>;
   void read(std::string_view key, ReadDone done, CallerProbe caller = {});
   // Runs a transaction that only reads. The outcome is kApplied, kInvalid or kOverLimit.
   // `is_large`: its results have kLargeBounds.
