@@ -71,6 +71,8 @@ class Rkv(Store):
     def command(self, host):
         words = [self.programs.get(host, self.build / 'rkvd'), '--id', host, '--replicas',
                  'replicas.conf', '--data-dir', host, '--rpcbind', 'off', *self.options]
+        if host not in self.programs:  # the trial is an admin. 0.5.0 lacks the option and its check
+            words += ['--trust', address(0)]
         if host not in self.processes:
             words += ['--create', '--cluster-id', tls.CLUSTER_ID]
         if self.context:  # only offered to clients, because the load of the history has none
