@@ -107,9 +107,10 @@ class LinesForm : public LoadForm {
            StatusCode::kOverLimit);
   }
 
-  void refuse_binary(std::string_view sign) {
-    refuse(fmt::format("line {} has {}: this is a binary file, or UTF-16 without a byte order mark",
-                       number_, sign));
+  void refuse_binary(std::string_view sign, std::string_view advice = "") {
+    refuse(
+        fmt::format("line {} has {}: this is a binary file, or UTF-16 without a byte order mark{}",
+                    number_, sign, advice));
   }
 
   void refuse(std::string why, StatusCode code = StatusCode::kInvalid) {
@@ -144,8 +145,10 @@ class LinesForm : public LoadForm {
       const std::string_view key = std::string_view(line_).substr(0, tab);
       std::string_view value = std::string_view(line_).substr(tab + 1);
       if (rules_.comments) value = without_blanks(value);
-      if (guesses() && is_first_entry_ && key.ends_with('\0') && value.contains('\0'))
-        return refuse_binary("NUL bytes before and after its tab");
+      if (guesses() && is_first_entry_ && key.ends_with('\0') && value.contains('\0')) {
+        return refuse_binary("NUL bytes before and after its tab",
+                             ". Save it as UTF-8, or give --format tsv to store these bytes");
+      }
       look_for_other_forms(key, value);
       sink_.put(std::string(key), std::string(value));
     }
